@@ -18,7 +18,7 @@ install_tools() {
     install_conda linters ruff=0.16 mypy=2 actionlint=1 &&
     install_release_tools &&
     install_nats &&
-    install_debian age ansible-core binutils busybox-static chromium chromium-headless-shell curl \
+    install_debian age ansible-core apache2-bin binutils busybox-static chromium chromium-headless-shell curl \
       docker-registry docker.io gcc git-lfs gunicorn haproxy iproute2 iptables libc6-dev \
       nginx openssh-server openssl php-fpm postgresql procps prometheus zip &&
     install_platforms &&

@@ -2,12 +2,13 @@ import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { ResolvedSecrets } from '../sdk/resolved-secrets.ts'
 import type { HealthMonitor } from './health-monitor.ts'
+import type { BaseVariables } from './hook-command.ts'
 import type { OutputMask } from './output-mask.ts'
 import type { OldFault } from './old-fault.ts'
 import type { RenderedFile } from './rendered-files.ts'
 import type { FileSpec } from './run-command-options.ts'
 
-export interface ApplierOptions {
+export interface ApplierOptions extends BaseVariables {
   /** Templates see the group's name, and ask the agent at `socket` about the node. */
   readonly group?: string
   readonly socket?: string | undefined
@@ -34,8 +35,8 @@ export interface ApplierOptions {
   readonly resolve?: readonly string[] | undefined
   readonly secrets?: ResolvedSecrets | undefined
   readonly settleMs?: number | undefined
-  /** The base environment that the entries are added to. */
-  readonly environment: NodeJS.ProcessEnv
+  /** Set under `--port`. Requests wait for a start, so one that fails is replaced by the last good revision. */
+  readonly holdsRequests?: boolean
   readonly clock: Clock
   /** Aborted when `konor run` is stopping. A running hook is then killed, and its failure is ignored. */
   readonly ending?: AbortSignal

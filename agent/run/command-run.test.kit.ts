@@ -12,13 +12,14 @@ import type { SocketServerOptions } from '../socket/socket-server.ts'
 import { type ServedGroups, serveGroups } from '../socket/serve-groups.test.kit.ts'
 import type { RunCommandOptions } from './run-command-options.ts'
 import { runCommand } from './run-command.ts'
+import type { SignalSource } from './run-signals.ts'
 
 process.env['XDG_STATE_HOME'] = temporaryStateHome()
 
 /** An in-process `konor run`. The test sends its signals and reads the file that the command writes. */
 export interface Run extends ServedGroups {
   readonly folder: string
-  readonly signals: EventEmitter & { terminalSendsInterrupt: boolean }
+  readonly signals: EventEmitter & SignalSource
   /** Starts it with a shell script. `$OUT` is the path of the output file. */
   start(script: string, options?: Partial<RunCommandOptions>): Promise<number>
   /** Returns the lines that the command wrote. */
@@ -33,7 +34,7 @@ export async function setupRun(
   const folder = await mkdtemp(join(tmpdir(), 'konor-run-'))
   t.teardown(() => rm(folder, { recursive: true, force: true }))
   const out = join(folder, 'out')
-  const signals = Object.assign(new EventEmitter(), { terminalSendsInterrupt: false })
+  const signals = Object.assign(new EventEmitter(), { sharesTerminal: false, isHungUp: () => false })
   // Stops the command if the test fails midway.
   t.teardown(() => void signals.emit('SIGTERM'))
   const start: Run['start'] = (script, options) =>

@@ -1,6 +1,9 @@
 import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { makeStateFolder, statePath } from './run-state.ts'
+import type { ApplierOptions } from './applier-options.ts'
+import { selectsEntries } from './process-variables.ts'
+import type { RenderedRevision } from './rendered-revision.ts'
+import { fingerprintOf, makeStateFolder, statePath } from './run-state.ts'
 import { writeFiles } from './write-files.ts'
 
 /** Two for each of the 100 revisions that a group can return to. */
@@ -73,4 +76,26 @@ export class ContentHistory {
       this.#warn(`after a restart, --check also runs for a rollback: ${(thrown as Error).message}`)
     }
   }
+}
+
+/**
+ * Identifies content by its inputs, because a template can print the revision number. Also identifies it by what
+ * reaches the program, because an undo keeps the later changes of other entries.
+ */
+export function fingerprintsOf(
+  { values, variables, files }: RenderedRevision,
+  options: ApplierOptions,
+): string[] {
+  const { hasCommand, check, reload } = options
+  const words = new Set([check, reload].join(' ').split(/\W/))
+  const reloadReadsAll = reload !== undefined && !options.files.some(selectsEntries)
+  const used = Object.keys(variables).filter(name => hasCommand || reloadReadsAll || words.has(name))
+  const inputs = Object.keys(values)
+    .sort()
+    .map(key => [key, values[key]])
+  const outputs = files.map(({ path, text }) => [path, fingerprintOf(text)])
+  return [
+    fingerprintOf([inputs, options.files]),
+    fingerprintOf([outputs, used.sort().map(name => [name, variables[name]])]),
+  ]
 }

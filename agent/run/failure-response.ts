@@ -9,7 +9,7 @@ export interface ApplyFailure {
   /** A hook timed out, during a mitigation for a program that was already broken. */
   readonly isHung: boolean
   readonly canRestore: boolean
-  /** Whether the process may be running with the revision. */
+  /** Whether the process may be running with the revision, or requests are waiting for it. */
   readonly mayBeLoaded: boolean
 }
 

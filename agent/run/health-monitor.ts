@@ -4,6 +4,7 @@ import type { AccessLog } from './access-log/access-log.ts'
 import { failureText, getLoopback } from './loopback-get.ts'
 import type { OutputMask } from './output-mask.ts'
 import { maskSecrets } from '../sdk/secret-mask.ts'
+import { pause } from './pause.ts'
 import { LastLines } from './process-output.ts'
 import { healthUrlOf } from './run-command-options.ts'
 import { exitText } from './running-command.ts'
@@ -65,6 +66,24 @@ export class HealthMonitor {
     return this.#failure !== undefined
   }
 
+  get isUrl(): boolean {
+    return healthUrlOf(this.#options.health ?? '') !== undefined
+  }
+
+  /** Makes one attempt, and reports nothing. */
+  async passes(environment: NodeJS.ProcessEnv): Promise<boolean> {
+    const attempt = new AbortController()
+    let passes = false
+    const done = this.#probe(environment, attempt.signal).catch(failureText)
+    await pause(
+      this.#options.clock,
+      PROBE_TIMEOUT_MS,
+      done.then(failure => (passes = failure === undefined)),
+    )
+    attempt.abort()
+    return passes
+  }
+
   /** Probes now and then periodically. Resolves after the first report. An attempt in progress is discarded. */
   async check(environment: () => NodeJS.ProcessEnv): Promise<void> {
     const { clock, signal } = this.#options
@@ -109,10 +128,9 @@ export class HealthMonitor {
   }
 
   #reportable(reason: string): string {
-    const { health = '', outputMask } = this.#options
     // A connection error has none of the program's output.
-    const isConnectionError = reason.startsWith(`${SUBJECT} failed: `) && healthUrlOf(health) !== undefined
-    return isConnectionError ? reason : (outputMask?.reportable(reason) ?? reason)
+    const isConnectionError = reason.startsWith(`${SUBJECT} failed: `) && this.isUrl
+    return isConnectionError ? reason : (this.#options.outputMask?.reportable(reason) ?? reason)
   }
 }
 

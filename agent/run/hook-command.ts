@@ -1,5 +1,6 @@
 import { KonorError, isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import { withoutKeys } from './entries-as-environment.ts'
 import type { OutputMask } from './output-mask.ts'
 import { isExecutableUnavailable, RunningCommand } from './running-command.ts'
 import { commandLineOf, hasShell } from './shell-command.ts'
@@ -31,6 +32,14 @@ const SELECTS_CODE = new RegExp(
     '(?:GNU)?MAKEFLAGS|MAKEFILES|GOFLAGS|RSYNC_(?:RSH|CONNECT_PROG)',
   ].join('|')})$`,
 )
+
+/** The variables that do not come from entries. */
+export interface BaseVariables {
+  /** The entries are added to these. */
+  readonly environment: NodeJS.ProcessEnv
+  /** These win over the entries. */
+  readonly fixedVariables?: Readonly<Record<string, string>> | undefined
+}
 
 export interface HookContext {
   readonly environment: NodeJS.ProcessEnv
@@ -79,6 +88,14 @@ export async function runHook(
 /** Returns the variables from entries that hooks do not receive, because an editor could run code with them. */
 export function variablesKeptFromHooks(variables: Readonly<Record<string, string>>): string[] {
   return Object.keys(variables).filter(name => SELECTS_CODE.test(name))
+}
+
+/** Returns the variables of a hook or a probe. */
+export function hookEnvironment(
+  { environment, fixedVariables }: BaseVariables,
+  variables: Readonly<Record<string, string>>,
+): NodeJS.ProcessEnv {
+  return { ...environment, ...withoutKeys(variables, variablesKeptFromHooks(variables)), ...fixedVariables }
 }
 
 /** Whether a hook failed because the shell could not run its command, for example after a typo. */

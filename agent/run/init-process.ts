@@ -1,4 +1,11 @@
+import { existsSync, readFileSync } from 'node:fs'
+import { FORWARDED_SIGNALS } from './run-signals.ts'
 import { hasShell, SHELL } from './shell-command.ts'
+
+/** Set for the `konor run` that the init script starts. */
+const UNDER_INIT = 'KONOR_RUN_UNDER_INIT'
+/** The variables that the shell was started with. */
+const INIT_VARIABLES = '/proc/1/environ'
 
 /**
  * A minimal init script. It runs the command in its arguments, reaps orphans, forwards signals and exits with the
@@ -6,10 +13,10 @@ import { hasShell, SHELL } from './shell-command.ts'
  */
 export const INIT_SCRIPT = `
 exec 3<&0
-"$@" <&3 3<&- &
+${UNDER_INIT}=1 "$@" <&3 3<&- &
 program=$!
 exec 3<&-
-for name in TERM INT HUP QUIT USR1 USR2; do trap "kill -$name $program" $name; done
+for name in ${FORWARDED_SIGNALS.map(name => name.slice(3)).join(' ')}; do trap "kill -$name $program" $name; done
 wait $program; code=$?
 while kill -0 $program 2>/dev/null; do wait $program; code=$?; done
 wait $program; late=$?
@@ -25,9 +32,19 @@ type Execve = (file: string, args: readonly string[], environment: NodeJS.Proces
  */
 export function reexecUnderInit(): void {
   const { execve } = process as { readonly execve?: Execve }
+  if (process.ppid === 1 && UNDER_INIT in process.env) return restoreVariables()
   if (process.pid !== 1 || execve === undefined || !hasShell()) return
   // The single executable has no script path. Node puts the invoked name in that position.
   const isSingleFile = (process.getBuiltinModule('node:sea') as { isSea(): boolean }).isSea()
   const again = [process.execPath, ...process.execArgv, ...process.argv.slice(isSingleFile ? 2 : 1)]
   execve(SHELL, ['sh', '-c', INIT_SCRIPT, 'konor run', ...again], process.env)
+}
+
+/** A shell drops names such as `discovery.type`, and adds its own. Arguments would show the values to `ps`. */
+function restoreVariables(): void {
+  delete process.env[UNDER_INIT]
+  if (!existsSync(INIT_VARIABLES)) return
+  const original = readFileSync(INIT_VARIABLES, 'utf8').matchAll(/([^=\0]+)=([^\0]*)\0/g)
+  for (const name of Object.keys(process.env)) delete process.env[name]
+  for (const [, name = '', value] of original) process.env[name] = value
 }

@@ -12,6 +12,7 @@ export type Step = 'start' | 'reload' | 'verify'
 /** Returns undefined for a failure that no outage explains, such as a mistyped hook or an ignored signal. */
 export function failedStepOf(thrown: unknown): Step | undefined {
   if (!isKonorError(thrown)) return thrown instanceof Error ? 'start' : undefined
+  if (thrown.code === 'KONOR_RUN_NOT_READY') return 'start'
   if (thrown.details?.['exitCode'] === undefined || isHookNotRunnable(thrown)) return undefined
   if (thrown.code === 'KONOR_RUN_RELOAD_FAILED') return 'reload'
   return thrown.code === 'KONOR_RUN_VERIFY_FAILED' ? 'verify' : undefined

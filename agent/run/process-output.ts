@@ -8,6 +8,7 @@ import { promisify } from 'node:util'
 import { isErrorLine } from '../../actors/domain/reason-excerpt.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { AccessLog } from './access-log/access-log.ts'
+import { pause } from './pause.ts'
 
 const execute = promisify(execFile)
 const [OUT, ERR] = [1, 2] as const
@@ -31,6 +32,7 @@ export class ProcessOutput {
   readonly #writeEnds: readonly number[]
   readonly #log: AccessLog | undefined
   #forwarded: Promise<unknown>
+  readonly #droppedBytes = new Map<number, number>()
 
   static async open(clock: Clock, log?: AccessLog): Promise<ProcessOutput> {
     let folder: string | undefined
@@ -87,15 +89,9 @@ export class ProcessOutput {
    * pipe.
    */
   async drained(): Promise<void> {
-    const done = this.#forwarded.then(() => true)
-    for (let step = 0, isDone = false; step < DRAIN_STEPS && !isDone; step++) {
-      let cancel = (): void => undefined
-      const late = new Promise<boolean>(
-        resolve => (cancel = this.#clock.startTimer(DRAIN_TIMEOUT_MS / DRAIN_STEPS, () => resolve(false))),
-      )
-      isDone = await Promise.race([done, late])
-      cancel()
-    }
+    // Once the output has ended, each step returns at once.
+    for (let step = 0; step < DRAIN_STEPS; step++)
+      await pause(this.#clock, DRAIN_TIMEOUT_MS / DRAIN_STEPS, this.#forwarded)
   }
 
   /** Returns the last lines of standard error, or else of standard output. */
@@ -119,14 +115,25 @@ export class ProcessOutput {
     }
   }
 
+  /** Drops what it cannot write, as on a full disk. Alone, the process would see that error and continue. */
   async #write(stream: number, chunk: Buffer): Promise<void> {
     for (let at = 0; at < chunk.length;)
       try {
         at += await writeTo(stream, chunk, at)
+        if (at === chunk.length) this.#reportDropped(stream)
       } catch (thrown) {
-        if (!(thrown instanceof Error && 'code' in thrown && thrown.code === 'EAGAIN')) throw thrown
-        await new Promise<void>(resolve => this.#clock.startTimer(FULL_PIPE_MS, resolve))
+        const { code } = thrown as NodeJS.ErrnoException
+        if (code === 'EPIPE') throw thrown
+        const droppedBytes = (this.#droppedBytes.get(stream) ?? 0) + chunk.length - at
+        if (code !== 'EAGAIN') return void this.#droppedBytes.set(stream, droppedBytes)
+        await pause(this.#clock, FULL_PIPE_MS)
       }
+  }
+
+  #reportDropped(stream: number): void {
+    const sizeBytes = this.#droppedBytes.get(stream)
+    if (!this.#droppedBytes.delete(stream)) return
+    write(ERR, `konor run: dropped ${sizeBytes} bytes of output that could not be written\n`, () => undefined)
   }
 }
 

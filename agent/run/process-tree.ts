@@ -22,6 +22,9 @@ const IGNORED_BY_DEFAULT: ReadonlySet<string> = new Set(['SIGCHLD', 'SIGCONT', '
 /** The environments of all processes exceed Node's default of 1 MiB. */
 const PS_OUTPUT_BYTES_MAX = 64 * 1024 * 1024
 
+/** No system hands out all of its PIDs within this time, so a PID still names the same process. */
+const PID_REUSE_MS = 2_000
+
 let starts = 0
 
 /** Returns a unique value for `MARK`. */
@@ -52,6 +55,8 @@ export class ProcessTree {
   readonly #mark: string
   #known: ReadonlyMap<number, string>
   #members: readonly ProcessInfo[] = []
+  /** The PIDs of other processes at the last scan. None of them can become a member. */
+  #strangers = { pids: new Set<number>(), atMs: 0 }
 
   constructor(leader: number, mark: string) {
     this.#mark = `${MARK}=${mark}`
@@ -62,8 +67,7 @@ export class ProcessTree {
 
   /** Scans for live members, and remembers them so that they are still found after their parents exit. */
   scan(): readonly ProcessInfo[] {
-    const listed = listProcesses(this.#mark)
-    const all = listed.length === 0 ? this.#leaderOnly() : listed.filter(({ pid }) => pid !== process.pid)
+    const all = this.#candidates()
     const known = all.filter(({ pid, startTime, isMarked }) => isMarked || this.#known.get(pid) === startTime)
     const numbers = new Set(known.map(({ pid }) => pid))
     // Each pass adds the children of the members found so far.
@@ -73,6 +77,7 @@ export class ProcessTree {
     }
     this.#members = all.filter(({ pid }) => numbers.has(pid))
     this.#known = new Map(this.#members.map(({ pid, startTime }) => [pid, startTime]))
+    for (const pid of numbers) this.#strangers.pids.delete(pid)
     return this.#members
   }
 
@@ -97,6 +102,27 @@ export class ProcessTree {
     const isWaiting = SCRIPT_RUNNER.test(name) || (SHELL.test(name) && !hasSignalIn(pid, 'Ign|Cgt', signal))
     if (children.length === 0 || !isWaiting) return [pid]
     return children.flatMap(child => this.signalTargets(child.pid, signal))
+  }
+
+  /** Lists the processes that may be members. Repeated scans read each other process only once. */
+  #candidates(): readonly ProcessInfo[] {
+    try {
+      if (process.platform !== 'linux') return listWithPs(this.#mark).filter(({ pid }) => pid !== process.pid)
+      const pids = new Set(readdirSync('/proc').map(Number).filter(Boolean))
+      if (!pids.delete(process.pid)) return this.#leaderOnly()
+      const [last, atMs] = [this.#strangers, performance.now()]
+      this.#strangers = { pids, atMs }
+      const unread =
+        atMs - last.atMs < PID_REUSE_MS ? [...pids].filter(pid => !last.pids.has(pid)) : [...pids]
+      const isRecent = ({ startTime }: Stat): boolean => Number(startTime) >= Number(this.#leader.startTime)
+      return unread
+        .flatMap(pid => statOf(pid) ?? [])
+        .filter(isRecent)
+        .map(stat => ({ ...stat, isMarked: carriesMark(stat.pid, this.#mark) }))
+    } catch {
+      // Neither /proc nor ps is available, as in some jails.
+      return this.#leaderOnly()
+    }
   }
 
   #leaderOnly(): readonly ProcessInfo[] {
@@ -124,22 +150,11 @@ export interface ProcessInfo {
   readonly isMarked: boolean
 }
 
-/** Lists all live processes, or none if the system cannot list them. `mark` is a full `NAME=value`. */
-function listProcesses(mark: string): ProcessInfo[] {
-  try {
-    if (process.platform !== 'linux') return listWithPs(mark)
-    return readdirSync('/proc').flatMap(name =>
-      /^\d+$/.test(name) ? inspectProcess(Number(name), mark) : [],
-    )
-  } catch {
-    // Neither /proc nor ps is available, as in some jails.
-    return []
-  }
-}
+type Stat = Omit<ProcessInfo, 'isMarked'>
 
 /** Returns a process's start time in the format of `ProcessInfo`. */
 export function startTimeOf(pid: number): string {
-  return process.platform === 'linux' ? (inspectProcess(pid, '')[0]?.startTime ?? '') : ''
+  return process.platform === 'linux' ? (statOf(pid)?.startTime ?? '') : ''
 }
 
 /** Whether a process is alive. With `began`, a later process that has the same PID does not count. */
@@ -166,16 +181,21 @@ function hasSignalIn(pid: number, sets: 'Ign' | 'Ign|Cgt' | 'Blk|Cgt', signal: N
   return [...masks].some(([, mask]) => (BigInt(`0x${mask}`) >> BigInt(constants.signals[signal] - 1)) & 1n)
 }
 
-function inspectProcess(pid: number, mark: string): ProcessInfo[] {
+/** Returns undefined for a process that has exited. */
+function statOf(pid: number): Stat | undefined {
   const stat = read(`/proc/${pid}/stat`)
   // The name is in parentheses and may itself contain spaces and parentheses. The state follows the last one.
   const nameEnds = stat.lastIndexOf(')')
   const fields = stat.slice(nameEnds + 2).split(' ')
   const [state, parent = ''] = fields
-  if (stat === '' || state === 'Z' || state === 'X') return []
+  if (stat === '' || state === 'Z' || state === 'X') return undefined
   const name = stat.slice(stat.indexOf('(') + 1, nameEnds)
-  const isMarked = `\0${read(`/proc/${pid}/environ`)}`.includes(`\0${mark}\0`) || holdsMarkFile(pid, mark)
-  return [{ pid, parentPid: Number(parent), name, startTime: fields[19] ?? '', isMarked }]
+  return { pid, parentPid: Number(parent), name, startTime: fields[19] ?? '' }
+}
+
+/** `mark` is a full `NAME=value`. */
+function carriesMark(pid: number, mark: string): boolean {
+  return holdsMarkFile(pid, mark) || `\0${read(`/proc/${pid}/environ`)}`.includes(`\0${mark}\0`)
 }
 
 function holdsMarkFile(pid: number, mark: string): boolean {

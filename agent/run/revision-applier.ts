@@ -11,11 +11,11 @@ import {
   newFileVariables,
   type StagedCheck,
 } from './check-staged-files.ts'
-import { type Cause, ContentHistory } from './content-history.ts'
+import { type Cause, ContentHistory, fingerprintsOf } from './content-history.ts'
 import { type Entries, withoutKeys } from './entries-as-environment.ts'
 import { responseTo } from './failure-response.ts'
 import { keysInFolders } from './folders/folder-spec.ts'
-import { type HookContext, runHook, variablesKeptFromHooks } from './hook-command.ts'
+import { type HookContext, hookEnvironment, runHook, variablesKeptFromHooks } from './hook-command.ts'
 import { ManagedFiles, type ReplacedFiles, singleFiles } from './managed-files.ts'
 import { failedStepOf, type Step } from './old-fault.ts'
 import {
@@ -27,9 +27,9 @@ import {
 } from './process-variables.ts'
 import { readFormerKeys } from './read-group.ts'
 import { anyFileDiffers, type RenderedFile, renderFiles } from './rendered-files.ts'
+import { isSameRevision, type RenderedRevision } from './rendered-revision.ts'
 import { devVariables } from './dev-variables.ts'
 import { renderFileSpec } from './run-command-options.ts'
-import { fingerprintOf } from './run-state.ts'
 import { TemplateRenderer } from './templates/template-renderer.ts'
 import { Verifier, type Watch, watchUntil } from './verifier.ts'
 
@@ -49,21 +49,6 @@ type FailedBefore = Readonly<Partial<Record<Step, boolean | undefined>>>
 const NO_STEP: FailedBefore = { start: false, reload: false, verify: false }
 const EVERY_STEP: FailedBefore = { start: true, reload: true, verify: true }
 
-/** A revision in the forms that a process receives. */
-export interface RenderedRevision extends Pick<Snapshot, 'revision' | 'digest' | 'values'> {
-  readonly variables: Readonly<Record<string, string>>
-  readonly files: readonly RenderedFile[]
-}
-
-/** Whether two revisions are the same for a process. One digest can resolve to different secrets. */
-export function isSameRevision(one: RenderedRevision | undefined, other: RenderedRevision): boolean {
-  return (
-    one?.digest === other.digest &&
-    isDeepStrictEqual(one.variables, other.variables) &&
-    isDeepStrictEqual(one.files, other.files)
-  )
-}
-
 /** The process that a revision is applied to. */
 export interface Target {
   /** Whether the process may be running, and so may read its files at any time. */
@@ -79,6 +64,8 @@ export interface Target {
   adopt?(next: RenderedRevision, loaded: RenderedRevision): boolean
   /** Whether the process must survive the settle time even without `--verify`. */
   readonly settles: boolean
+  /** Waits until a started process serves. The settle time follows. */
+  readonly awaitReadiness?: () => Promise<void>
   readonly watch: Watch
 }
 
@@ -202,7 +189,7 @@ export class RevisionApplier {
     target: Target,
     before: FailedBefore,
   ): Promise<'earlier-values-fail' | void> {
-    const { oldFault } = this.#options
+    const { oldFault, holdsRequests = false } = this.#options
     const replaced = await this.#checkAndReplace(next, target, this.#causeOf(snapshot, next))
     if (replaced === undefined) return
     this.#failedRestore = undefined
@@ -216,7 +203,8 @@ export class RevisionApplier {
         failedBefore: step && before[step],
         isHung: this.#mayHang && isKonorError(thrown) && thrown.details?.['timedOut'] === true,
         canRestore: this.#canRestore(next, replaced),
-        mayBeLoaded: isKonorError(thrown) && NEEDS_RESTORE.has(thrown.code),
+        mayBeLoaded:
+          step === 'start' ? holdsRequests : isKonorError(thrown) && NEEDS_RESTORE.has(thrown.code),
       })
       switch (response) {
         case 'excuse':
@@ -225,18 +213,18 @@ export class RevisionApplier {
           throw thrown
         case 'restore': {
           const failure = await this.#restore(next, replaced, target)
-          if (step === undefined || snapshot.activation === this.#mitigation) throw thrown
+          if (step === undefined || snapshot.activation === this.#mitigation) break
           oldFault?.recordRejection(snapshot)
           if (failedStepOf(failure) === 'reload') oldFault?.record(failure as Error)
-          throw thrown
+          break
         }
         case 'compare':
           if (await this.#failsAfterRestore(next, replaced, target, step)) return 'earlier-values-fail'
-          // The command runs again, so its supervisor must not take this for a crash.
-          throw step === 'start'
-            ? new KonorError('KONOR_RUN_START_FAILED', (thrown as Error).message)
-            : thrown
       }
+      // The command runs again, so its supervisor must not take this for a crash.
+      throw isKonorError(thrown)
+        ? thrown
+        : new KonorError('KONOR_RUN_START_FAILED', (thrown as Error).message)
     }
   }
 
@@ -323,30 +311,11 @@ export class RevisionApplier {
 
   async #recordGood(revision: RenderedRevision, target: Target): Promise<void> {
     if (this.#history !== undefined && !this.#isEnding) {
-      await this.#history.recordApplied(this.#fingerprintsOf(revision))
+      await this.#history.recordApplied(fingerprintsOf(revision, this.#options))
       // The process may have crashed during that write.
       if (target.settles) await target.watch(0)
     }
     this.#lastGood = revision
-  }
-
-  /**
-   * Identifies content by its inputs, because a template can print the revision number. Also identifies it by what
-   * reaches the program, because an undo keeps the later changes of other entries.
-   */
-  #fingerprintsOf({ values, variables, files }: RenderedRevision): string[] {
-    const { hasCommand, check, reload } = this.#options
-    const words = new Set([check, reload].join(' ').split(/\W/))
-    const reloadReadsAll = reload !== undefined && !this.#options.files.some(selectsEntries)
-    const used = Object.keys(variables).filter(name => hasCommand || reloadReadsAll || words.has(name))
-    const inputs = Object.keys(values)
-      .sort()
-      .map(key => [key, values[key]])
-    const outputs = files.map(({ path, text }) => [path, fingerprintOf(text)])
-    return [
-      fingerprintOf([inputs, this.#options.files]),
-      fingerprintOf([outputs, used.sort().map(name => [name, variables[name]])]),
-    ]
   }
 
   /**
@@ -478,7 +447,7 @@ export class RevisionApplier {
       this.#runRestore('the previous files', restore)
     const replace = (): Promise<ReplacedFiles> =>
       this.#files.replace({ ...next, formerKeys: () => readFormerKeys(group, socket, clock) }, runRestore)
-    const isReturn = await this.#history?.recordAttempt(this.#fingerprintsOf(next), cause)
+    const isReturn = await this.#history?.recordAttempt(fingerprintsOf(next, this.#options), cause)
     if (script === undefined || isReturn) return replace()
     const previousEnvironment = this.#lastGood && this.#contextOf(this.#lastGood).environment
     const check = { ...this.#contextOf(next), script, files: singleFiles(next.files), previousEnvironment }
@@ -509,7 +478,12 @@ export class RevisionApplier {
     )
   }
 
-  async #settle(revision: RenderedRevision, { watch }: Target, verifies = true): Promise<void> {
+  async #settle(
+    revision: RenderedRevision,
+    { watch, awaitReadiness }: Target,
+    verifies = true,
+  ): Promise<void> {
+    await awaitReadiness?.()
     if (this.#options.verify === undefined || !verifies) await watch(this.#verifier.settleMs)
     else await this.#verifier.settle(this.#contextOf(revision), watch, this.#mayHang)
   }
@@ -569,13 +543,13 @@ export class RevisionApplier {
   }
 
   #contextOf({ variables }: RenderedRevision): HookContext {
-    const { environment, clock, ending, outputMask } = this.#options
+    const { clock, ending, outputMask } = this.#options
     const kept = variablesKeptFromHooks(variables)
     if (kept.length > 0)
       this.warnOnce(
         `hooks do not receive ${listKeys(kept)} from the entries, because it selects the code that runs`,
       )
-    return { environment: { ...environment, ...withoutKeys(variables, kept) }, clock, ending, outputMask }
+    return { environment: hookEnvironment(this.#options, variables), clock, ending, outputMask }
   }
 }
 

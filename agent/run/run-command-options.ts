@@ -55,12 +55,14 @@ export interface RunCommandOptions {
   readonly scrape?: string
   /** The counter to read there, instead of the known ones. */
   readonly scrapeMetric?: string
-  /** The file from which the program's requests are counted, or `-` for the command's output. */
-  readonly accessLog?: string
+  /** The file from which the program's requests are counted, `-` for the command's output, or false for none. */
+  readonly accessLog?: string | false
   /** The shape of its lines, such as `{status} {method} {path}`. Default: detected. */
   readonly accessLogFormat?: string
   /** With `-`: also read output that goes to a terminal, or for which no named pipe can be created. */
   readonly alwaysReadsOutput?: boolean
+  /** `[HOST:]PORT[:PROGRAM_PORT]`: listen there, and relay to the program. */
+  readonly port?: string
   /** The signal that stops the command, such as `QUIT`. Default: SIGTERM, or the signal that `konor run` received. */
   readonly stopSignal?: string
   /** Pass only the entries and essential variables (PATH, HOME, LANG, …) to the command. */

@@ -8,7 +8,9 @@ import type { Random } from '../../runtime/lib/ports/random.ts'
 import { NO_ACK } from '../sdk/client-core.ts'
 import { type SocketClient, type ConnectInternals, connectClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
-import { createAccessLog } from './access-log/access-log.ts'
+import { ListeningWait } from './listening-wait.ts'
+import { type ClaimedPort, claimPort } from './port/claim-port.ts'
+import { type ProgramWatch, watchProgram } from './program-watch.ts'
 import {
   loadModeOf,
   type Delivery,
@@ -23,8 +25,6 @@ import { watchForMitigation } from './read-group.ts'
 import { recoverFiles } from './recover-files.ts'
 import { RESTARTS_MAX, RestartBudget, STEADY_MS } from './restart-budget.ts'
 import { openReportFile, type ReportFile } from './report-file.ts'
-import { scrapedRequests } from './request-scraper.ts'
-import { createHealthMonitor } from './health-monitor.ts'
 import { isHookNotRunnable } from './hook-command.ts'
 import { processSignals } from './run-signals.ts'
 import { SignalRelay } from './signal-relay.ts'
@@ -35,11 +35,10 @@ import {
   isExecutableUnavailable,
   stalenessText,
 } from './running-command.ts'
+import { Stagger } from './stagger.ts'
 import { SupervisedCommand } from './supervised-command.ts'
 import { withSecrets } from './with-secrets.ts'
 
-/** The default window over which all instances of a process restart after a change. */
-const SPREAD_MS = 6_000
 /** The delay before a failed `--verify` is retried, if there was no revision to restore. */
 const REVERIFY_MS = 5_000
 /** How long to wait for the agent at the command's first start, and at a restart. */
@@ -57,7 +56,9 @@ const WAIT_NOTICE_MS = 1_000
  */
 export async function runCommand(options: RunCommandOptions): Promise<number> {
   if (options.command.length === 0) throw new KonorError('KONOR_RUN_USAGE', 'specify a command after --')
-  return withSecrets(options, resolving => new CommandRun(resolving).run())
+  const claimed =
+    options.port === undefined ? undefined : await claimPort(options.port, options.random ?? nodeRandom)
+  return withSecrets(options, resolving => new CommandRun(resolving, claimed).run()).finally(claimed?.release)
 }
 
 class CommandRun {
@@ -68,7 +69,8 @@ class CommandRun {
   readonly #print: (line: string) => void
   readonly #command: SupervisedCommand
   readonly #reports: ReportFile | undefined
-  readonly #requests: ConnectInternals['requests']
+  readonly #watch: ProgramWatch
+  readonly #stagger: Stagger
   readonly #relay: SignalRelay
   readonly #restarts: RestartBudget
   #client: SocketClient | undefined
@@ -94,13 +96,9 @@ class CommandRun {
   #hasReportedKill = false
   #hasWaitedForStore = false
   #finish: (result: unknown) => void = () => undefined
-  /** Set while a change waits for its staggered restart. */
-  #stopWaiting: (() => void) | undefined
-  /** The stagger delay elapsed for a change that was superseded, so the next change does not wait. */
-  #hasStaggerElapsed = false
   #cancelTimer: () => void = () => undefined
 
-  constructor(options: RunCommandOptions) {
+  constructor(options: RunCommandOptions, claimed: ClaimedPort | undefined) {
     this.#options = options
     this.#delivery = deliveryOf(options)
     this.#clock = options.clock ?? nodeClock
@@ -110,28 +108,14 @@ class CommandRun {
     const report = (metric: string, value: number): void => this.#client?.report(metric, value)
     if (options.report === true)
       this.#reports = openReportFile({ clock: this.#clock, report, warn: this.#print })
-    const log = createAccessLog({
-      ...options,
-      clock: this.#clock,
-      revision: () => (this.#deliveries > 0 ? 0 : (this.#delivered?.revision ?? 0)),
-      warn: this.#print,
-    })
-    this.#requests =
-      log?.open ??
-      scrapedRequests({
-        scrape: options.scrape,
-        scrapeMetric: options.scrapeMetric,
-        clock: this.#clock,
-        revision: () => this.#delivered?.revision ?? 0,
-        warn: this.#print,
-      })
+    const signals = options.signals ?? processSignals()
     const ours = options.environment ?? process.env
     const environment = { ...inheritedEnvironment(ours, options.cleanEnvironment), ...options.ownVariables }
     const oldFault = new OldFault({
       clock: this.#clock,
       signal: this.#shutdown.signal,
       client: () => this.#client,
-      isDown: () => !this.#command.running,
+      isDown: () => !this.#command.running || this.#watch.port?.isReady === false,
       retry: (client, snapshot) => {
         const done = this.#applyAndRespond(client, snapshot, true, 'change')
         this.#retrying = Promise.allSettled([done])
@@ -139,31 +123,46 @@ class CommandRun {
       },
       warn: this.#print,
     })
+    this.#watch = watchProgram(options, claimed, {
+      clock: this.#clock,
+      signal: this.#shutdown.signal,
+      revision: () => this.#delivered?.revision ?? 0,
+      isChanging: () => this.#deliveries > 0,
+      reportHealth: reason => oldFault.reportHealth(reason),
+      onFailure: error => this.#finish(error),
+      warn: this.#print,
+    })
+    const { port } = this.#watch
+    const listening = new ListeningWait(this.#clock)
+    const readiness = port ?? listening
+    this.#stagger = new Stagger({
+      clock: this.#clock,
+      spreadMs: this.#delivery.onChange.does === 'restart' ? options.spreadMs : 0,
+      outageMs: () => listening.outageMs,
+      isWorking: () =>
+        this.#command.running && !this.#isShuttingDown && !this.#watch.isHarmed() && readiness.isReady,
+      runsWith: snapshot => this.#command.runsWith(snapshot),
+    })
     this.#command = new SupervisedCommand({
       ...options,
       ...this.#delivery,
+      ...this.#watch,
       environment: this.#reports ? { ...environment, KONOR_REPORT: this.#reports.path } : environment,
       clock: this.#clock,
+      hasOwnGroup: !signals.sharesTerminal,
       hasQueuedRevision: () => this.#client?.hasQueuedRevision === true,
       kindOf: activation => this.#client?.markOf(activation)?.kind,
+      leftMs: () => this.#client?.leftMs ?? 0,
       oldFault,
-      log,
+      readiness,
+      holdsRequests: port !== undefined,
       onEnded: (exit, isOldFault = false) => void this.#onExit(exit, this.#isResponding, isOldFault),
       onStopped: killed => this.#reportKill(killed),
       drift: { signal: this.#shutdown.signal, report: paths => this.#client?.drifted(paths) },
-      monitor: createHealthMonitor({
-        health: options.health,
-        log,
-        outputMask: options.outputMask,
-        clock: this.#clock,
-        signal: this.#shutdown.signal,
-        report: reason => oldFault.reportHealth(reason),
-        warn: this.#print,
-      }),
       warn: this.#print,
     })
     this.#relay = new SignalRelay({
-      source: options.signals ?? processSignals(),
+      source: signals,
       commandLine: options.command,
       command: this.#command,
       stopSignal: this.#delivery.stopSignal,
@@ -178,7 +177,7 @@ class CommandRun {
     const result = await finished
     this.#finished = true
     this.#shutdown.abort()
-    this.#stopWaiting?.()
+    this.#stagger.stopWaiting()
     this.#cancelTimer()
     this.#reports?.close()
     // Wait for the last operation on the command, so that its outcome is reported and no process is left running.
@@ -187,6 +186,7 @@ class CommandRun {
     await this.#command.idle()
     if (this.#command.running) await this.#command.end(this.#delivery.stopSignal ?? 'SIGTERM', false)
     await this.#relay.close()
+    await this.#watch.port?.close()
     if (typeof result === 'number') return result
     throw result
   }
@@ -225,12 +225,10 @@ class CommandRun {
       await this.#retrying
       // Measurements from the old instance do not describe the new values.
       this.#reports?.pause()
-      if (!this.#hasStaggerElapsed) await this.#awaitStagger(client, next)
+      const isCurrent = await this.#stagger.awaitTurn(client, next)
       // The run ended in the meantime, so do not start the command.
       if (this.#isShuttingDown) return
-      // Skip values that were superseded during the wait, for example by a rollback. The newest follow immediately.
-      this.#hasStaggerElapsed = client.snapshot.digest !== next.digest
-      if (this.#hasStaggerElapsed) throw new Error('superseded by a newer revision before it was applied')
+      if (!isCurrent) throw new Error('superseded by a newer revision before it was applied')
       await this.#applyAndRespond(client, next, true, 'change')
     })
     if (client.snapshot.activation > 0) return
@@ -241,22 +239,6 @@ class CommandRun {
       this.#print(`secret store unavailable: starting with ${describeLastRun(last)}`)
       await this.#startWith(last)
     } else this.#awaitFirstRevision()
-  }
-
-  /**
-   * Staggers restarts so that some instances stay up. A single instance, or one that already has these values, does
-   * not wait.
-   */
-  async #awaitStagger(client: SocketClient, next: Snapshot): Promise<void> {
-    if (this.#delivery.onChange.does !== 'restart' || !this.#command.running) return
-    if (this.#command.runsWith(next)) return
-    const waitMs = client.staggerDelayMs(this.#options.spreadMs ?? SPREAD_MS)
-    if (waitMs === 0 || this.#relay.isStopping) return
-    const turn = new Promise<void>(resolve => (this.#stopWaiting = resolve))
-    const cancel = this.#clock.startTimer(waitMs, () => this.#stopWaiting?.())
-    await turn
-    this.#stopWaiting = undefined
-    cancel()
   }
 
   #openClient(require: boolean, connectTimeoutMs: number, hasLastValues = false): Promise<SocketClient> {
@@ -271,7 +253,7 @@ class CommandRun {
         onStoreWait: () => (this.#hasWaitedForStore = true),
         signal: this.#shutdown.signal,
         hasLastValues,
-        requests: this.#requests,
+        requests: this.#watch.requests,
         restartsOnChange: this.#delivery.onChange.does === 'restart',
         wraps: 'service',
         program: { loads: loadModeOf(this.#delivery, this.#options.verify) },
@@ -317,7 +299,8 @@ class CommandRun {
       await this.#apply(snapshot, how)
     } catch (thrown) {
       const isCrash = !(thrown instanceof KonorError)
-      if (!this.#worked && client.mayWithdraw && (!this.#command.running || isHookNotRunnable(thrown))) {
+      const hasEnded = !this.#command.running || isHookNotRunnable(thrown) || this.#finished
+      if (!this.#worked && client.mayWithdraw && hasEnded) {
         if (!isCrash) this.#finish(thrown)
         return NO_ACK
       }
@@ -387,7 +370,7 @@ class CommandRun {
     // The values of the last run were not enough, so the command starts when its secrets arrive.
     if (!this.#worked && this.#hasWaitedForStore && this.#desired === undefined) return
     // Restart with the change that is waiting, instead of the values that it crashed with.
-    if (this.#stopWaiting !== undefined) return this.#stopWaiting()
+    if (this.#stagger.isWaiting) return this.#stagger.stopWaiting()
     // An old fault shows as bad health. The agent would count a disconnect against the mitigation.
     const staysConnected = isReported || (isOldFault && !this.#restarts.isLastStart)
     // Outside a rollout, a command that never started successfully leaves with `bye`, so that no rollout waits for it.
@@ -462,7 +445,8 @@ class CommandRun {
       this.#client?.snapshot.activation === held.activation &&
       this.#command.runsWith(held)
     const acknowledge = async (): Promise<void> => {
-      if (isCurrent() && this.#options.verify !== undefined) await this.#command.confirm(held)
+      if (isCurrent() && (this.#options.verify ?? this.#options.port) !== undefined)
+        await this.#command.confirm(held)
       if (isCurrent()) this.#client?.withdrawRejection()
     }
     if (this.#isShuttingDown) return
@@ -475,7 +459,7 @@ class CommandRun {
   #stopRequested(signal: NodeJS.Signals): void {
     if (this.#crash === undefined) this.#options.onCleanEnd?.()
     else this.#options.onFailedEnd?.(exitText(this.#crash))
-    this.#stopWaiting?.()
+    this.#stagger.stopWaiting()
     // A requested stop is not evidence about the values.
     void this.#client?.close()
     if (!this.#command.running) this.#finish(128 + constants.signals[signal])

@@ -4,6 +4,7 @@ import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { inheritedEnvironment } from './dev-variables.ts'
+import { pause } from './pause.ts'
 import { type ObservedReading, observeGroup } from './read-group.ts'
 import { recoverFiles } from './recover-files.ts'
 import { deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
@@ -31,7 +32,12 @@ async function runWithServedValues(
   options: RunCommandOptions,
   onStarted?: (restart: Restart) => void,
 ): Promise<number> {
-  const { clock = nodeClock, environment = process.env, print = printRunNote } = options
+  const {
+    clock = nodeClock,
+    environment = process.env,
+    print = printRunNote,
+    signals = processSignals(),
+  } = options
   const delivery = deliveryOf(options)
   const stopping = new AbortController()
   let finish: (code: number) => void = () => undefined
@@ -43,6 +49,7 @@ async function runWithServedValues(
     socket: options.socket,
     command: options.command,
     environment: { ...inheritedEnvironment(environment, options.cleanEnvironment), ...options.ownVariables },
+    hasOwnGroup: !signals.sharesTerminal,
     check: options.check,
     followsMitigation: () => served?.isMitigation === true,
     secrets: options.secrets,
@@ -53,7 +60,7 @@ async function runWithServedValues(
     warn: print,
   })
   const relay = new SignalRelay({
-    source: options.signals ?? processSignals(),
+    source: signals,
     commandLine: options.command,
     command,
     stopSignal: delivery.stopSignal,
@@ -135,7 +142,7 @@ async function firstRevision(
       if (!isTemporary || waitedMs >= CONNECT_TIMEOUT_MS) throw thrown
     }
     if (attempt * POLL_MS === 1_000) print(`waiting for an agent that serves a revision of group ${group}`)
-    await new Promise<void>(resolve => clock.startTimer(POLL_MS, resolve))
+    await pause(clock, POLL_MS)
   }
   return undefined
 }

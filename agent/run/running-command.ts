@@ -6,6 +6,9 @@ import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { maskSecrets } from '../sdk/secret-mask.ts'
 import type { AccessLog } from './access-log/access-log.ts'
+import { killGroupAtDeath } from './idle-shells.ts'
+import { type Listeners, listenersOf } from './listening-sockets.ts'
+import { pause } from './pause.ts'
 import { ProcessOutput } from './process-output.ts'
 import { ignoresSignal, MARK, MARK_FD, newMark, openMarkFile, ProcessTree } from './process-tree.ts'
 
@@ -27,6 +30,12 @@ const SHELL_ENDS_MS = 300
 
 /** How long helper processes, such as a `tee`, may outlive the command without counting as a daemon. */
 const SURVIVORS_AFTER_MS = 500
+
+export interface StartOptions {
+  readonly log?: AccessLog | undefined
+  /** Starts a new session and process group, so that the command's signals to its group do not reach this process. */
+  readonly hasOwnGroup?: boolean | undefined
+}
 
 export interface StopOptions {
   readonly clock: Clock
@@ -54,7 +63,7 @@ export class RunningCommand {
     command: readonly string[],
     environment: NodeJS.ProcessEnv,
     clock: Clock,
-    log?: AccessLog,
+    { log, hasOwnGroup = false }: StartOptions = {},
   ): Promise<RunningCommand> {
     const [program = '', ...rest] = command
     const mark = newMark()
@@ -63,8 +72,17 @@ export class RunningCommand {
     const unused = Array.from({ length: MARK_FD - output.stdio.length }, () => 'ignore' as const)
     const stdio = [...output.stdio, ...(markFile === undefined ? [] : [...unused, markFile])]
     try {
-      const child = spawn(program, rest, { env: { ...environment, [MARK]: mark }, stdio })
+      const child = spawn(program, rest, {
+        env: { ...environment, [MARK]: mark },
+        stdio,
+        detached: hasOwnGroup,
+      })
       const running = new RunningCommand(child, mark, output)
+      if (hasOwnGroup && child.pid !== undefined) {
+        const release = killGroupAtDeath(child.pid)
+        // A stop lasts until the children have exited too.
+        void running.ended.then(() => running.#stopped).then(release)
+      }
       await new Promise<void>((resolve, reject) => {
         child.once('spawn', resolve)
         child.on('error', reject)
@@ -109,9 +127,14 @@ export class RunningCommand {
 
   async #findSurvivors(clock: Clock): Promise<readonly number[]> {
     if (this.#tree.scan().length === 0) return []
-    await new Promise<void>(resolve => clock.startTimer(SURVIVORS_AFTER_MS, resolve))
+    await pause(clock, SURVIVORS_AFTER_MS)
     this.#tree.scan()
     return this.#tree.roots()
+  }
+
+  /** Returns the sockets that its processes listen on. Finds none outside Linux. */
+  listeners(): Listeners {
+    return listenersOf(process.platform === 'linux' ? this.#tree.scan().map(({ pid }) => pid) : [])
   }
 
   /** Signals the actual process behind any shell or `npm` wrapper. */
@@ -171,7 +194,7 @@ export class RunningCommand {
         else if (idleMs > SHELL_ENDS_MS) signalOnce(all)
         seenTops.add(top)
       }
-      await new Promise<void>(resolve => clock.startTimer(pauseMs, resolve))
+      await pause(clock, pauseMs)
       idleMs += pauseMs
     }
     cancel()
@@ -189,10 +212,7 @@ export class RunningCommand {
 
   /** Waits for the settle time. Returns the exit if the command exited before that. */
   async settle(settleMs: number, clock: Clock): Promise<CommandExit | undefined> {
-    let cancel = (): void => undefined
-    const settleTimer = new Promise<void>(resolve => (cancel = clock.startTimer(settleMs, resolve)))
-    await Promise.race([settleTimer, this.ended])
-    cancel()
+    await pause(clock, settleMs, this.ended)
     return this.#exit
   }
 }

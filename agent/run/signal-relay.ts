@@ -1,5 +1,6 @@
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
-import { ENDING_SIGNALS, listenForSignals, type SignalSource, BroadcastDetector } from './run-signals.ts'
+import { BroadcastDetector } from './idle-shells.ts'
+import { isStopRequest, listenForSignals, type SignalSource } from './run-signals.ts'
 import type { CommandExit } from './running-command.ts'
 import type { SupervisedCommand } from './supervised-command.ts'
 
@@ -7,12 +8,14 @@ import type { SupervisedCommand } from './supervised-command.ts'
 const ONE_REQUEST_MS = 200
 /** An exit within this time after SIGQUIT is attributed to the signal. */
 const QUIT_MS = 5_000
+/** A terminal sends these to its whole process group. */
+const TERMINAL_SIGNALS: ReadonlySet<NodeJS.Signals> = new Set(['SIGINT', 'SIGQUIT', 'SIGWINCH'])
 
 export interface SignalRelayOptions {
   readonly source: SignalSource
   readonly commandLine: readonly string[]
   readonly command: SupervisedCommand
-  /** Replaces the signal of a stop request. */
+  /** Replaces the signal of a stop request, and is one itself. */
   readonly stopSignal: NodeJS.Signals | undefined
   readonly clock: Clock
   /** Called once, at the first stop request. */
@@ -31,7 +34,7 @@ export class SignalRelay {
 
   constructor(options: SignalRelayOptions) {
     this.#options = options
-    this.#broadcastDetector = new BroadcastDetector(options.commandLine)
+    this.#broadcastDetector = new BroadcastDetector(options.commandLine, options.source.sharesTerminal)
     this.#stopListening = listenForSignals(options.source, signal => void this.#onSignal(signal))
   }
 
@@ -65,20 +68,17 @@ export class SignalRelay {
   }
 
   async #onSignal(signal: NodeJS.Signals): Promise<void> {
-    const { source, command, clock } = this.#options
-    const isTerminal = source.terminalSendsInterrupt
-    const delivered = this.#broadcastDetector
-      .wasBroadcast(clock)
-      .then(isHit => isHit || (signal === 'SIGINT' && isTerminal))
-    const isStopRequest =
-      ENDING_SIGNALS.has(signal) ||
-      // The terminal was closed, so a restarted process would have no reader for its output.
-      (signal === 'SIGHUP' && isTerminal) ||
-      // No process is running that the signal could be meant for.
-      (signal === 'SIGQUIT' && !command.hasProcess)
+    const { source, command, stopSignal, clock } = this.#options
+    const isTerminalSignal = source.sharesTerminal && TERMINAL_SIGNALS.has(signal)
+    const delivered = this.#broadcastDetector.wasBroadcast(clock).then(isHit => isHit ?? isTerminalSignal)
+    // Apache passes a signal on to its process group, which includes this process on a terminal.
+    const mayBeEcho = source.sharesTerminal && !isTerminalSignal && !source.isHungUp() && command.isSignaled
+    if (mayBeEcho && (await delivered)) return
+    const isStop =
+      isStopRequest(signal, source, command.hasProcess) || (signal === stopSignal && !isTerminalSignal)
     if (signal === 'SIGQUIT') this.#quit = { start: command.starts, atMs: clock.monotonicMs() }
     const requestedMs = this.#stopRequestedMs
-    if (isStopRequest && requestedMs === undefined) return this.stop(signal, delivered)
+    if (isStop && requestedMs === undefined) return this.stop(signal, delivered)
     if (requestedMs === undefined || signal !== 'SIGTERM') {
       if (!(await delivered)) command.signal(signal)
     } else if (clock.monotonicMs() - requestedMs > ONE_REQUEST_MS) command.kill()

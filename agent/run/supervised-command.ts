@@ -4,8 +4,12 @@ import type { Snapshot } from '../sdk/snapshot.ts'
 import type { AccessLog } from './access-log/access-log.ts'
 import { DriftMonitor, type DriftOptions } from './drift-monitor.ts'
 import type { Entries } from './entries-as-environment.ts'
+import { hookEnvironment } from './hook-command.ts'
+import { pause } from './pause.ts'
 import { keysInNoFile, listKeys } from './process-variables.ts'
-import { isSameRevision, type RenderedRevision, RevisionApplier, type Target } from './revision-applier.ts'
+import type { Readiness } from './readiness.ts'
+import { isSameRevision, type RenderedRevision } from './rendered-revision.ts'
+import { RevisionApplier, type Target } from './revision-applier.ts'
 import { STEADY_MS } from './restart-budget.ts'
 import type { Delivery } from './run-command-options.ts'
 import { type CommandExit, exitText, isExecutableUnavailable, RunningCommand } from './running-command.ts'
@@ -16,6 +20,12 @@ import type { ApplierOptions } from './applier-options.ts'
 const REPLACING_MS = 10_000
 const REPLACING_RETRY_MS = 250
 const GRACE_DEFAULT_MS = 10_000
+/** How long a command may take to pass a signal on to its process group. */
+const ECHO_MS = 2_000
+/** Running requests may use this share of the grace period. The rest is left for the stop. */
+const DRAIN_SHARE = 0.8
+/** Time for the acknowledgement to reach the agent before its deadline. */
+const ACKNOWLEDGE_MS = 2_000
 
 export interface SupervisedCommandOptions
   extends
@@ -28,6 +38,7 @@ export interface SupervisedCommandOptions
       ApplierOptions,
       'secrets' | 'otherFiles' | 'kindOf' | 'hasQueuedRevision' | 'oldFault' | 'variablesOnlyFor'
     >,
+    Pick<ApplierOptions, 'fixedVariables' | 'holdsRequests'>,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
   readonly log?: AccessLog | undefined
@@ -35,6 +46,10 @@ export interface SupervisedCommandOptions
   /** Without it, the files are not monitored. */
   readonly drift?: Pick<DriftOptions, 'signal' | 'report'>
   readonly graceMs?: number | undefined
+  readonly hasOwnGroup: boolean
+  readonly readiness?: Readiness
+  /** Returns how long the agent still waits for the acknowledgement. Not positive if it waits for none. */
+  readonly leftMs?: () => number
   /**
    * Called when the command exits without being replaced. After a crash, `begin` or `change` throws later, unless the
    * crash is an old fault.
@@ -56,10 +71,14 @@ export class SupervisedCommand {
   #latest: RunningCommand | undefined
   #starts = 0
   #startedMs = 0
+  /** When the command was last signaled. Infinite during a stop. */
+  #signaledMs = -Infinity
   /** How long the command ran before its last crash. Zero once a start has clearly outlasted that. */
   #crashedAfterMs = 0
-  /** Holds a crash during a mitigation, because the applier may start the command again. */
-  #mitigating: { crash?: CommandExit } | undefined
+  /** Holds a crash during a change for which the applier may start the command again. */
+  #restorable: { crash?: CommandExit } | undefined
+  /** When the agent stops waiting for the change in progress. */
+  #dueMs = Infinity
   /** The revision that the command last received. */
   #active: RenderedRevision | undefined
   /** Whether the latest command may hold secrets of an earlier run, which the mask does not know. */
@@ -111,6 +130,11 @@ export class SupervisedCommand {
     return this.#latest !== undefined && this.#latest.exit === undefined
   }
 
+  /** Whether the command is being stopped, or has just received a signal from this process. */
+  get isSignaled(): boolean {
+    return this.#options.clock.monotonicMs() - this.#signaledMs < ECHO_MS
+  }
+
   runsWith({ digest, values }: Snapshot): boolean {
     return this.running && this.#active?.digest === digest && isDeepStrictEqual(this.#active.values, values)
   }
@@ -160,7 +184,9 @@ export class SupervisedCommand {
   }
 
   signal(signal: NodeJS.Signals): void {
-    if (this.hasProcess) this.#latest?.signal(signal)
+    if (!this.hasProcess) return
+    this.#signaledMs = Math.max(this.#signaledMs, this.#options.clock.monotonicMs())
+    this.#latest?.signal(signal)
   }
 
   /** Kills the command and all its descendants immediately. */
@@ -174,7 +200,10 @@ export class SupervisedCommand {
    */
   async end(signal: NodeJS.Signals, hasSignal: boolean): Promise<void> {
     this.#ending.abort()
-    await this.#latest?.stop({ clock: this.#options.clock, signal, hasSignal })
+    this.#signaledMs = Infinity
+    const { readiness, clock } = this.#options
+    if (this.#latest !== undefined) await readiness?.withdraw(this.#latest, DRAIN_SHARE * this.#graceMs, true)
+    await this.#latest?.stop({ clock, signal, hasSignal })
   }
 
   /** Resolves when no operation is in progress. */
@@ -195,14 +224,17 @@ export class SupervisedCommand {
   }
 
   #nextWith({ activation }: Snapshot, act: () => Promise<void>): Promise<void> {
-    const { kindOf, oldFault } = this.#options
+    const { kindOf, oldFault, holdsRequests, leftMs, clock } = this.#options
     return this.#next(async () => {
-      if (kindOf?.(activation) === 'immediate') this.#mitigating = {}
+      if (kindOf?.(activation) === 'immediate' || holdsRequests === true) this.#restorable = {}
+      const timeLeftMs = leftMs?.() ?? 0
+      if (timeLeftMs > 0) this.#dueMs = clock.monotonicMs() + timeLeftMs
       try {
         await act()
       } finally {
-        const crash = this.#mitigating?.crash
-        this.#mitigating = undefined
+        const crash = this.#restorable?.crash
+        this.#restorable = undefined
+        this.#dueMs = Infinity
         if (crash !== undefined && !this.running) this.#reportExit(crash, oldFault?.step === 'start')
       }
     })
@@ -211,6 +243,10 @@ export class SupervisedCommand {
   #reportExit(exit: CommandExit, isOldFault = false): void {
     this.#crashedAfterMs = this.#uptimeMs < STEADY_MS ? this.#uptimeMs : 0
     this.#options.onEnded(exit, isOldFault)
+  }
+
+  get #graceMs(): number {
+    return this.#options.graceMs ?? GRACE_DEFAULT_MS
   }
 
   get #uptimeMs(): number {
@@ -259,7 +295,17 @@ export class SupervisedCommand {
       activate: revision => (restarts || !this.running ? this.#startWith(revision) : this.#notify(revision)),
       adopt: (next, loaded) => this.#adopt(next, loaded, restarts),
       watch: durationMs => this.#watch(durationMs),
+      awaitReadiness: () => this.#awaitReadiness(),
     }
+  }
+
+  async #awaitReadiness(): Promise<void> {
+    const { readiness, hasQueuedRevision = () => false, settleMs = SETTLE_DEFAULT_MS } = this.#options
+    await readiness?.wait({
+      isStopping: () => this.#ending.signal.aborted,
+      hasQueuedRevision,
+      dueMs: this.#dueMs - settleMs - ACKNOWLEDGE_MS,
+    })
   }
 
   #adopt(next: RenderedRevision, loaded: RenderedRevision, restarts: boolean): boolean {
@@ -298,7 +344,7 @@ export class SupervisedCommand {
       )
     this.#active = revision
     if (onChange.does !== 'reload') this.#warnOfUnreachableKeys(revision, this.#startedWith)
-    if (onChange.does === 'signal') this.#running?.signal(onChange.signal)
+    if (onChange.does === 'signal') this.signal(onChange.signal)
     if (onChange.does === 'reload') await this.#applier.reload(revision)
   }
 
@@ -330,8 +376,12 @@ export class SupervisedCommand {
     this.#running = undefined
     if (this.#latest !== undefined) await this.#stopWithinGrace(this.#latest)
     if (this.#ending.signal.aborted) return
-    const { environment, variablesOnlyFor } = this.#options
-    const started = await this.#startReplaced({ ...environment, ...(variablesOnlyFor ? {} : variables) })
+    const { environment, fixedVariables, variablesOnlyFor, readiness } = this.#options
+    const started = await this.#startReplaced({
+      ...environment,
+      ...(!variablesOnlyFor && variables),
+      ...fixedVariables,
+    })
     this.#latest = started
     this.#hasUnknownSecrets = isFromLastRun && (this.#options.resolve ?? []).length > 0
     this.#starts++
@@ -339,19 +389,22 @@ export class SupervisedCommand {
     if (this.#ending.signal.aborted) return this.#stopWithinGrace(started)
     this.#running = started
     this.#variables = variables
+    readiness?.follow(started, hookEnvironment(this.#options, variables))
     void started.ended.then(exit => this.#onExit(started, exit))
   }
 
   async #stopWithinGrace(running: RunningCommand): Promise<void> {
-    const {
-      command,
+    const { command, clock, stopSignal = 'SIGTERM', readiness, warn, onStopped } = this.#options
+    const [graceMs, beganMs] = [this.#graceMs, clock.monotonicMs()]
+    await readiness?.withdraw(running, DRAIN_SHARE * graceMs, false)
+    const drainedMs = this.#options.holdsRequests === true ? clock.monotonicMs() - beganMs : 0
+    this.#signaledMs = Infinity
+    await running.stop({
+      graceMs: Math.max(graceMs - drainedMs, (1 - DRAIN_SHARE) * graceMs),
       clock,
-      graceMs = GRACE_DEFAULT_MS,
-      stopSignal = 'SIGTERM',
-      warn,
-      onStopped,
-    } = this.#options
-    await running.stop({ graceMs, clock, signal: stopSignal })
+      signal: stopSignal,
+    })
+    this.#signaledMs = -Infinity
     const killed = running.exceededGrace
       ? `${command[0]} did not stop within ${graceMs / 1_000} s of ${stopSignal} and was killed with SIGKILL: increase --grace, or use a different --stop-signal`
       : undefined
@@ -365,12 +418,12 @@ export class SupervisedCommand {
     const beganMs = clock.monotonicMs()
     for (let hasWarned = false; ; hasWarned = true) {
       try {
-        return await RunningCommand.start(command, environment, clock, this.#options.log)
+        return await RunningCommand.start(command, environment, clock, this.#options)
       } catch (thrown) {
         const isReplaced = this.#latest !== undefined && isExecutableUnavailable(thrown)
         if (!isReplaced || clock.monotonicMs() - beganMs > REPLACING_MS) throw thrown
         if (!hasWarned) warn(`${thrown instanceof Error ? thrown.message : ''}: waiting for its file`)
-        await new Promise<void>(resolve => clock.startTimer(REPLACING_RETRY_MS, resolve))
+        await pause(clock, REPLACING_RETRY_MS)
         if (this.#ending.signal.aborted) throw thrown
       }
     }
@@ -392,8 +445,9 @@ export class SupervisedCommand {
 
   /** The flag of a test that the command has to stay up for. */
   get #probeFlag(): string | undefined {
-    const { verify, monitor } = this.#options
-    return verify === undefined ? monitor && '--health' : '--verify'
+    const { verify, monitor, holdsRequests } = this.#options
+    if (verify !== undefined) return '--verify'
+    return monitor ? '--health' : holdsRequests ? '--port' : undefined
   }
 
   get #isReplacing(): boolean {
@@ -417,7 +471,7 @@ export class SupervisedCommand {
       this.#options.warn(
         `${daemon}. It will not receive changes. Run it in the foreground, or use --reload without a command.`,
       )
-    if (this.#mitigating !== undefined && exit.code !== 0) this.#mitigating.crash = exit
+    if (this.#restorable !== undefined && exit.code !== 0) this.#restorable.crash = exit
     else this.#reportExit(exit)
   }
 

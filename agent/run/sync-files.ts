@@ -12,7 +12,8 @@ import { isHookNotRunnable } from './hook-command.ts'
 import { OldFault } from './old-fault.ts'
 import { entriesInUse } from './process-variables.ts'
 import { recoverFiles } from './recover-files.ts'
-import { isSameRevision, type RenderedRevision, RevisionApplier, type Target } from './revision-applier.ts'
+import { isSameRevision, type RenderedRevision } from './rendered-revision.ts'
+import { RevisionApplier, type Target } from './revision-applier.ts'
 import {
   loadModeOf,
   type FileSpec,

@@ -109,10 +109,12 @@ export interface ConnectInternals {
 
 /** A client that can also disconnect without `bye`, as a crashed process does. */
 export interface SocketClient extends CountingClient {
-  /** Returns this instance's restart delay for the last change, if all instances restart within `spreadMs`. */
-  staggerDelayMs(spreadMs: number): number
+  /** This instance's place in the staggered restarts for the last change, from 0 to below 1. */
+  readonly turn: number
   /** The agent's timeout for the last change, measured from its notification. Undefined before the first change. */
   readonly deadlineMs: number | undefined
+  /** How much of that timeout is left. Negative after it, and without one. */
+  readonly leftMs: number
   /**
    * Whether a failed start may exit with `bye`: no rollout is running here, and the agent has no record of the
    * process.
@@ -324,7 +326,12 @@ function clientOf(
     report: (metric, value) => measured.report(metric, value),
     countRequest: (ok, options) => feed.countRequest(ok, options?.route, options?.durationMs),
     reportHealth: (healthy, reason) => feed.health(unhealthyReason(healthy, reason)),
-    staggerDelayMs: spreadMs => feed.staggerDelayMs(spreadMs),
+    get turn() {
+      return feed.turn
+    },
+    get leftMs() {
+      return feed.leftMs
+    },
     get deadlineMs() {
       return feed.deadlineMs
     },

@@ -85,8 +85,9 @@ export class GroupFeed {
   #cancelWatch: () => void = () => undefined
   /** Reset on the next connection, which may be to a newer agent. */
   #reportsUnsupported = false
-  #staggerDelayMs: (spreadMs: number) => number = () => 0
+  #turn = 0
   #deadlineMs: number | undefined
+  #notifiedMs = 0
   #mayWithdraw = false
   #marked: { readonly activation: number; readonly mark: RevisionMark } | undefined
   #hasWarned = false
@@ -114,17 +115,22 @@ export class GroupFeed {
     void this.#connect()
   }
 
-  /**
-   * Returns this instance's restart delay if all instances restart within `spreadMs`, capped to meet the rollout's
-   * deadline.
-   */
-  staggerDelayMs(spreadMs: number): number {
-    return this.#staggerDelayMs(spreadMs)
+  get turn(): number {
+    return this.#turn
   }
 
   /** The agent's timeout for the last change, measured from its notification. */
   get deadlineMs(): number | undefined {
     return this.#deadlineMs
+  }
+
+  get leftMs(): number {
+    return (this.#deadlineMs ?? 0) - (this.#options.clock.monotonicMs() - this.#notifiedMs)
+  }
+
+  #setDeadline(deadlineMs: number | undefined): void {
+    this.#deadlineMs = deadlineMs
+    this.#notifiedMs = this.#options.clock.monotonicMs()
   }
 
   /** `mayWithdraw` from the `hello` response. False after any change. */
@@ -354,7 +360,7 @@ export class GroupFeed {
     const state = (response['groups'] as Fields | undefined)?.[group] as Fields
     const snapshot = await this.#snapshotOf(connection, state)
     if (this.#connection !== connection) return
-    this.#deadlineMs = state['deadlineMs'] as number | undefined
+    this.#setDeadline(state['deadlineMs'] as number | undefined)
     this.#mayWithdraw = state['mayWithdraw'] === true
     this.#recordMark(state)
     this.#resolve('applied', snapshot, next => this.#applyInitial(next, state['owesAck'] === true))
@@ -386,8 +392,8 @@ export class GroupFeed {
     }
     if (event === 'change') {
       const { turn = 0, deadlineMs = 0 } = fields as { turn?: number; deadlineMs?: number }
-      this.#staggerDelayMs = spreadMs => turn * Math.min(spreadMs, deadlineMs / 2)
-      this.#deadlineMs = deadlineMs
+      this.#turn = turn
+      this.#setDeadline(deadlineMs)
       this.#mayWithdraw = false
       this.#recordMark(fields)
       const snapshot = await this.#snapshotOf(connection, fields)

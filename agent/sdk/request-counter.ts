@@ -56,6 +56,8 @@ export class RequestCounter {
   countsDurations = false
   readonly #counts = new Map<number, Counts>()
   readonly #source: RequestSource | undefined
+  /** The counts of the latest answers. Each answer with requests halves the earlier ones. */
+  #recent = { revision: 0, total: 0, failed: 0 }
   #isStopped = false
 
   constructor(revision: () => number, open: OpenRequestSource) {
@@ -122,8 +124,20 @@ export class RequestCounter {
         routes: [...routes.values()].map(({ name, count }) => ({ ...name, ...count })),
       }),
     }))
+    for (const count of counts) if (count.revision > 0 && count.total > 0) this.#remember(count)
     send({ counts, ...gap })
     this.#counts.clear()
+  }
+
+  #remember({ revision, total, failed }: RequestCount & { readonly revision: number }): void {
+    const earlier = this.#recent.revision === revision ? this.#recent : NO_REQUESTS
+    this.#recent = { revision, total: total + earlier.total / 2, failed: failed + earlier.failed / 2 }
+  }
+
+  /** Whether most of the latest requests with a revision failed. One failure is not enough. */
+  failsMostOf(revision: number): boolean {
+    const { total, failed } = this.#recent
+    return this.#recent.revision === revision && failed > Math.max(1, total / 2)
   }
 
   stop(): void {

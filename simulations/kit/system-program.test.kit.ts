@@ -6,6 +6,7 @@ import { delimiter, join } from 'node:path'
 const PROGRAMS = {
   age: 'https://age-encryption.org',
   'ansible-playbook': 'https://docs.ansible.com',
+  apache2: 'https://httpd.apache.org',
   chromium: 'https://www.chromium.org/getting-involved/download-chromium',
   curl: 'https://curl.se',
   consul: 'https://developer.hashicorp.com/consul/install',

@@ -288,6 +288,20 @@ export const socketErrors = errorTable({
     title: 'The program failed verification after a change',
     help: 'Read the output of the --verify command. Correct the value, or raise --settle if the program needs more time.',
   },
+  KONOR_RUN_NOT_READY: {
+    status: 422,
+    exit: 8,
+    retryable: false,
+    title: 'The program behind --port did not become ready',
+    help: 'The program must answer HTTP on its port, or pass --health. Correct the value or the flag, or raise --settle if the program needs more time.',
+  },
+  KONOR_RUN_PORT_UNAVAILABLE: {
+    status: 409,
+    exit: 1,
+    retryable: false,
+    title: 'A port of --port is unavailable',
+    help: 'Stop the process that listens there, or choose another port. A port below 1024 needs root or CAP_NET_BIND_SERVICE.',
+  },
   KONOR_SECRET_UNRESOLVED: {
     status: 422,
     exit: 8,

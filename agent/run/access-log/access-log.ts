@@ -22,7 +22,9 @@ const IGNORED_PATHS = ignoredPathPattern()
 
 export interface AccessLogOptions {
   /** The argument of `--access-log`. */
-  readonly accessLog?: string | undefined
+  readonly accessLog?: string | false | undefined
+  /** Reads the command's output without that flag. Nothing then warns of lines that are no requests. */
+  readonly isDefault?: boolean
   /** The argument of `--access-log-format`. */
   readonly accessLogFormat?: string | undefined
   /** With `-`: also read output that goes to a terminal, or for which no named pipe can be created. */
@@ -33,9 +35,10 @@ export interface AccessLogOptions {
   readonly warn: (message: string) => void
 }
 
-/** Returns undefined without `--access-log`. Throws `KONOR_RUN_USAGE`. */
+/** Returns undefined if there is no log. Throws `KONOR_RUN_USAGE`. */
 export function createAccessLog(options: AccessLogOptions): AccessLog | undefined {
-  return options.accessLog === undefined ? undefined : new AccessLog(options.accessLog, options)
+  const path = options.isDefault === true ? '-' : options.accessLog
+  return typeof path === 'string' ? new AccessLog(path, options) : undefined
 }
 
 /** Counts a program's requests from its log, at each poll of the agent. No message ever quotes a line. */
@@ -63,7 +66,7 @@ export class AccessLog {
 
   /** Whether over a tenth of the recent lines that look like requests were unreadable. Probes are left out. */
   get hasUnreadLines(): boolean {
-    return this.#unread.isTooHigh(this.#options.clock.monotonicMs())
+    return (this.#hasRequests || !this.#isQuiet) && this.#unread.isTooHigh(this.#options.clock.monotonicMs())
   }
 
   readonly open: OpenRequestSource = counter => {
@@ -98,7 +101,11 @@ export class AccessLog {
 
   /** Whether the command must not inherit our streams. */
   get needsOutput(): boolean {
-    return this.#output !== undefined && this.#options.alwaysReadsOutput === true
+    return this.#output !== undefined && this.#options.alwaysReadsOutput === true && !this.#isQuiet
+  }
+
+  get #isQuiet(): boolean {
+    return this.#options.isDefault === true && this.#options.accessLogFormat === undefined
   }
 
   /** Returns the receiver of one pipe of the command, if its output is the log. */
@@ -109,7 +116,7 @@ export class AccessLog {
   readonly isRequestLine = (line: string): boolean => this.#parser.isRequestLine(line)
 
   reportMissingPipe(): void {
-    if (this.#output !== undefined)
+    if (this.#output !== undefined && !this.#isQuiet)
       this.#print(
         'cannot read output that goes to a terminal, and needs mkfifo and a writable temporary folder. Redirect the output, or name a log file',
       )
@@ -136,6 +143,7 @@ export class AccessLog {
       this.#sample = sampleOf([...this.#sample, ...lines.slice(-SAMPLED_LINES_MAX).map(plainText)])
     if (
       !this.#hasRequests &&
+      !this.#isQuiet &&
       this.#lines < LINES_BEFORE_NOTE &&
       (this.#lines += lines.length) >= LINES_BEFORE_NOTE
     )
@@ -158,7 +166,7 @@ export class AccessLog {
       hasCounted = true
     }
     if (hasCounted) this.#print(`counts requests from ${this.#output ? "the command's output" : this.#path}`)
-    if (this.hasUnreadLines && !hadUnreadLines)
+    if (this.hasUnreadLines && !hadUnreadLines && !this.#isQuiet)
       this.#print(
         `cannot read over a tenth of the lines that look like requests, so it may miss failures. Describe the lines with ${this.#formatAdvice()}`,
       )
@@ -199,7 +207,7 @@ export class AccessLog {
     if (note === this.#note || nowMs < (this.#printedMs.get(note) ?? -Infinity) + NOTE_PAUSE_MS) return
     this.#note = note
     this.#printedMs.set(note, nowMs)
-    this.#options.warn(`--access-log ${note}`)
+    this.#options.warn(this.#isQuiet ? note : `--access-log ${note}`)
   }
 }
 

@@ -10,6 +10,7 @@ import {
   scrapeMetricOf,
 } from '../../../agent/run/run-command-options.ts'
 import { compileFormat } from '../../../agent/run/access-log/line-format.ts'
+import { parsePortSpec } from '../../../agent/run/port/port-spec.ts'
 import { requireRunnable } from '../../../agent/run/shell-command.ts'
 import type { ServiceHost } from '../services/supervise-services.ts'
 import { declareJoinFlags, refuseMisplacedJoinFlags } from '../settings/join-flags.ts'
@@ -42,7 +43,8 @@ interface RunOptions {
   readonly health?: string
   readonly scrape?: string
   readonly scrapeMetric?: string
-  readonly accessLog?: string
+  readonly port?: string
+  readonly accessLog?: string | false
   readonly accessLogFormat?: string
   readonly stopSignal?: string
   readonly report?: true
@@ -69,7 +71,7 @@ export function declareRun(program: CliCommand): void {
   declareSecretOptions(declareFileOptions(subcommand))
     .option(
       '--spread <time>',
-      'stagger the restarts of instances on all nodes over this period; 0s restarts all at once (default: 6s)',
+      'stagger the restarts of instances on all nodes over at least this period; 0s restarts all at once (default: 6s)',
     )
     .option(
       '--check <command>',
@@ -87,19 +89,7 @@ export function declareRun(program: CliCommand): void {
       '--health <probe>',
       'shell command or localhost URL that is probed continuously; a change is applied only once it succeeds',
     )
-    .option(
-      '--scrape <url>',
-      "localhost URL of the program's Prometheus metrics; a guarded policy judges changes by its failed requests",
-    )
-    .option('--scrape-metric <name>', 'request counter with a status label, if --scrape does not know it')
-    .option(
-      '--access-log <file>',
-      "the program's request log, or - for the command's output; a guarded policy judges changes by its failed requests",
-    )
-    .option(
-      '--access-log-format <format>',
-      'shape of a line, if --access-log does not recognize it, such as "{*} {status} {method} {path}"',
-    )
+  declareRequestOptions(subcommand)
     .option(
       '--settle <time>',
       'how long the process must stay up before a change counts as applied (default: 1s)',
@@ -130,8 +120,8 @@ export function declareRun(program: CliCommand): void {
 function declareExamples(subcommand: CliCommand): void {
   subcommand
     .example(
-      'konor run --group payments-prod --access-log - -- node server.js',
-      'Restart a server after each change, and count the requests that it logs',
+      'konor run --group payments-prod --port 8080 -- node server.js',
+      'Restart a server that reads PORT after each change. Its requests wait meanwhile, and are counted',
     )
     .example(
       "konor run --group web --file nginx.conf=/etc/nginx/nginx.conf --check 'nginx -t' " +
@@ -145,7 +135,7 @@ function declareExamples(subcommand: CliCommand): void {
       'Apply a change only when the server is ready with it, and count requests from its metrics',
     )
     .example(
-      'konor run --join --token-file token --access-log - -- ./shop',
+      'konor run --join --token-file token --port 8080 -- ./shop',
       'Join with an agent of its own, as the only command of a container',
     )
     .example('konor run --group nightly --once -- ./backup.sh', 'Run a script once and return its exit code')
@@ -180,6 +170,28 @@ function declareFileOptions(subcommand: CliCommand): CliCommand {
     .option(
       '--on-drift <action>',
       'report | restore: action when a file is edited or deleted by hand (default: report)',
+    )
+}
+
+function declareRequestOptions(subcommand: CliCommand): CliCommand {
+  return subcommand
+    .option(
+      '--port <[host:]port[:program-port]>',
+      'listen on this port and relay to the program, so that requests wait during a restart and are counted; without a program port, the program gets one in PORT',
+    )
+    .option(
+      '--scrape <url>',
+      "localhost URL of the program's Prometheus metrics; a guarded policy judges changes by its failed requests",
+    )
+    .option('--scrape-metric <name>', 'request counter with a status label, if --scrape does not know it')
+    .option(
+      '--access-log <file>',
+      "the program's request log; a guarded policy judges changes by its failed requests (default: -, the command's output, unless that is a terminal)",
+    )
+    .option('--no-access-log', "do not count the requests in the command's output")
+    .option(
+      '--access-log-format <format>',
+      'shape of a line, if --access-log does not recognize it, such as "{*} {status} {method} {path}"',
     )
 }
 
@@ -229,6 +241,7 @@ function settingsOf(line: readonly string[], command: Command) {
   for (const hook of ['check', 'reload', 'verify'] as const) requireRunnable(`--${hook}`, options[hook])
   if (options.scrape !== undefined) loopbackUrlOf('--scrape', options.scrape)
   scrapeMetricOf(options)
+  if (options.port !== undefined) parsePortSpec(options.port)
   if (options.accessLogFormat !== undefined) compileFormat(options.accessLogFormat)
   const { spread, settle, grace, cleanEnv } = options
   return {
@@ -276,7 +289,7 @@ function stopRequest(): AbortSignal {
 /** Rejects options that would have no effect. */
 function refuseUnusable(line: readonly string[], options: RunOptions, command: Command): void {
   const refuse = (names: readonly (keyof RunOptions)[], why: string): void => {
-    const given = names.find(name => command.getOptionValueSource(name) === 'cli')
+    const given = names.find(name => command.getOptionValueSource(name) === 'cli' && options[name] !== false)
     const flag = command.options.find(option => option.attributeName() === given)?.long
     if (flag !== undefined) throw new KonorError('KONOR_RUN_USAGE', `${flag} ${why}`)
   }
@@ -285,13 +298,23 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
   if ((options.file ?? options.fileKeys ?? options.template ?? options.folder) === undefined)
     refuse(['fileMode', 'fileOwner', 'onDrift'], 'needs --file or --template, or --folder')
   if (options.scrape === undefined) refuse(['scrapeMetric'], 'needs --scrape')
-  else refuse(['accessLog'], 'cannot be combined with --scrape, which counts the same requests')
-  if (options.accessLog === undefined) refuse(['accessLogFormat'], 'needs --access-log')
-  else if (/^\s*$|^--/.test(options.accessLog))
+  else
+    refuse(
+      ['port', 'accessLog', 'accessLogFormat'],
+      'cannot be combined with --scrape, which counts the same requests',
+    )
+  if (options.port !== undefined)
+    refuse(['accessLog', 'accessLogFormat'], 'cannot be combined with --port, which counts the same requests')
+  if (options.accessLog === false || (options.accessLog === undefined && (line.length === 0 || options.once)))
+    refuse(['accessLogFormat'], 'needs --access-log')
+  if (typeof options.accessLog === 'string' && /^\s*$|^--/.test(options.accessLog))
     refuse(['accessLog'], "needs a file, or - for the command's output")
   if (options.once) refuse(['onDrift'], 'cannot be combined with --once, which does not watch the files')
   if (options.once)
-    refuse(['health', 'scrape', 'accessLog'], 'cannot be combined with --once, which does not keep probing')
+    refuse(
+      ['health', 'scrape', 'accessLog', 'port'],
+      'cannot be combined with --once, which does not keep probing',
+    )
   if (options.reload !== undefined)
     refuse(['onChange'], 'cannot be combined with --reload, which defines what a change does')
   if (line.length > 0 && options.once)
@@ -306,7 +329,7 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
     ['onChange'],
     'needs a command after --. For a process that another supervisor manages, use --reload',
   )
-  refuse(['spread', 'grace', 'stopSignal', 'report'], 'needs a command after --')
+  refuse(['spread', 'grace', 'stopSignal', 'report', 'port'], 'needs a command after --')
   if ((options.verify ?? options.health) === undefined)
     refuse(['settle'], 'needs --verify, --health, or a command after --')
 }

@@ -1,4 +1,4 @@
-import { ENDING_SIGNALS, listenForSignals, processSignals } from '../../../agent/run/run-signals.ts'
+import { isStopRequest, listenForSignals, processSignals } from '../../../agent/run/run-signals.ts'
 import type { ServiceHost } from '../services/supervise-services.ts'
 
 /**
@@ -13,9 +13,7 @@ export class HeldSignals {
 
   constructor() {
     listenForSignals(this.#source, signal => {
-      const isHangup = signal === 'SIGHUP' && this.#source.terminalSendsInterrupt
-      const isStop = ENDING_SIGNALS.has(signal) || signal === 'SIGQUIT' || isHangup
-      if (!isStop || this.#isRelayed || this.stop.aborted) return
+      if (!isStopRequest(signal, this.#source, false) || this.#isRelayed || this.stop.aborted) return
       this.#received = signal
       this.#stopping.abort()
     })

@@ -14,6 +14,7 @@ import {
   printRunNote,
   type RunCommandOptions,
 } from '../../../agent/run/run-command-options.ts'
+import { requireFreePorts } from '../../../agent/run/port/claim-port.ts'
 import { withSecrets } from '../../../agent/run/with-secrets.ts'
 import { programPorts } from '../daemon.ts'
 import { launchAgent } from '../launch-agent.ts'
@@ -115,6 +116,7 @@ async function validate(run: RunSettings): Promise<void> {
   const { files } = deliveryOf(run)
   if (run.command.length === 0)
     (await import('../../../agent/run/sync-files.ts')).requireWork(files, run.reload)
+  if (run.port !== undefined) await requireFreePorts(run.port)
   await withSecrets({ ...run, print: () => {} }, () => Promise.resolve())
 }
 

@@ -5,6 +5,7 @@ import { readlinkSync, realpathSync } from 'node:fs'
 import { KonorError, isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { reexecUnderInit } from '../../../agent/run/init-process.ts'
 import { OutputMask } from '../../../agent/run/output-mask.ts'
+import { parsePortSpec, portSpecText } from '../../../agent/run/port/port-spec.ts'
 import { deliveryOf, type FileSpec, type RunCommandOptions } from '../../../agent/run/run-command-options.ts'
 import { usesVault, withoutVaultToken } from '../../../agent/run/secrets/vault-token.ts'
 import { JOIN_FLAGS } from '../settings/join-flags.ts'
@@ -90,7 +91,7 @@ export async function runServices<Settings extends RunCommandOptions & { readonl
 
 /**
  * Returns the settings of each service. Throws `KONOR_CLI_CONFIG_INVALID` for flags that `konor run` rejects, and for
- * two services that share a file or a process name. Relative paths start at the working directory.
+ * two services that share a file, a process name or a port. Relative paths start at the working directory.
  * The resolvers of `--resolve` are validated against `environment`, and read no secret.
  */
 async function checkServices<Settings extends RunCommandOptions>(
@@ -100,6 +101,7 @@ async function checkServices<Settings extends RunCommandOptions>(
 ): Promise<(readonly [name: string, settings: Settings])[]> {
   const writers = new Map<string, string>()
   const processes = new Map<string, string>()
+  const listeners = new Map<string, string>()
   const checked: (readonly [string, Settings])[] = []
   for (const service of services) {
     const { name } = service
@@ -121,9 +123,24 @@ async function checkServices<Settings extends RunCommandOptions>(
     const other = processes.get(identity)
     if (other !== undefined) throw service.fault(`service ${other} is already the ${identity}`, 'process')
     processes.set(identity, name)
+    for (const address of addressesOf(settings)) {
+      const listener = listeners.get(address)
+      if (listener !== undefined)
+        throw service.fault(`service ${listener} already uses port ${address}`, 'port')
+      listeners.set(address, name)
+    }
     checked.push([name, settings])
   }
   return checked
+}
+
+function addressesOf(settings: RunCommandOptions): string[] {
+  if (settings.port === undefined) return []
+  const spec = parsePortSpec(settings.port)
+  return [
+    portSpecText({ ...spec, programPort: undefined }),
+    ...(spec.programPort ? [String(spec.programPort)] : []),
+  ]
 }
 
 /**

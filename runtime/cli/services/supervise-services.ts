@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { printRunNote } from '../../../agent/run/run-command-options.ts'
 import {
   ENDING_SIGNALS,
+  isStopRequest,
   listenForSignals,
   processSignals,
   type SignalSource,
@@ -41,13 +42,14 @@ export async function superviseServices(services: readonly Service[]): Promise<n
   setMaxListeners(0, stopping.signal)
   const stopListening = listenForSignals(source, received => {
     // SIGQUIT would stop only some programs, and leave the rest running.
-    const isStop = received === 'SIGQUIT' || (received === 'SIGHUP' && source.terminalSendsInterrupt)
-    const signal = isStop ? 'SIGTERM' : received
+    const signal = isStopRequest(received, source, false) && received !== 'SIGINT' ? 'SIGTERM' : received
     if (ENDING_SIGNALS.has(signal)) stopping.abort()
     relay.emit(signal)
   })
   const signals: SignalSource = {
-    terminalSendsInterrupt: source.terminalSendsInterrupt,
+    // In one process group, a program's signal to that group would stop the other services.
+    sharesTerminal: false,
+    isHungUp: source.isHungUp,
     on(signal, listener) {
       relay.on(signal, listener)
       // The stop request arrived while the service was loading.

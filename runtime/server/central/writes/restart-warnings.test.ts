@@ -3,7 +3,8 @@ import { ADMIN, NODE } from '../../../core/leader/core.test.kit.ts'
 import { inputOf } from '../../../core/leader/input-of.ts'
 import { Pipeline } from '../../../core/leader/pipeline.test.kit.ts'
 
-const WARNING = /^this undo restarts all replicas at once.*: app in dev \(2 replicas\)\..*konor config set/
+const WARNING =
+  /^this undo restarts all replicas without waves: app in dev \(2 replicas\)\..*konor config set/
 const CONFIG_UNDO = { path: '/dev', set: {}, remove: [], isRollback: true } as const
 
 /** Changes a value of two nodes. Each runs `app`, which restarts, and `sdk`, which does not. */

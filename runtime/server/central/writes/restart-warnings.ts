@@ -29,7 +29,7 @@ export function restartWarnings(
   )
   if (names.length === 0) return []
   return [
-    `this undo restarts all replicas at once, without waves: ${formatNames([...new Set(names)], NAMED_MAX)}. If a start takes longer than their --spread, none stays up. To use the policy's waves instead, set the earlier values with konor config set or konor apply after the job has ended`,
+    `this undo restarts all replicas without waves: ${formatNames([...new Set(names)], NAMED_MAX)}. If a start takes over 12 s, they can all be down together. To use the policy's waves instead, set the earlier values with konor config set or konor apply after the job has ended`,
   ]
 }
 
