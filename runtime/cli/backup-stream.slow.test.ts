@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { startTestCentral } from '../../simulations/kit/central.test.kit.ts'
-import { keysToBackUp } from './commands/backup.ts'
+import { keysToBackUp } from '../server/central/operations/backup-keys.ts'
 import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 import { runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
@@ -48,7 +48,7 @@ test('a backup stream restores the journal and all keys, from a pipe or from a s
     t.true(shell(`konor journal export --data ${target}`).stdout.includes('/teams/payments'))
     t.false(readFileSync(join(target, 'journal/journal.db')).includes('"sha256":"'))
   }
-  t.deepEqual(keysIn(join(home, 'joined')), keysIn(data).slice(0, 2))
+  t.deepEqual(keysIn(join(home, 'joined')), keysIn(data))
   t.deepEqual([readdirSync(temporary), existsSync(join(home, '-'))], [[], false])
 })
 
@@ -108,7 +108,7 @@ test('a backup with unusable keys is not intact, and one without keys warns', as
   writeFileSync(at('b.keys'), '')
   await expectDamage('b', /does not contain central's keys/)
   rmSync(at('b.keys'))
-  keysToBackUp(at('theirs'), at('b.keys')).write()
+  await keysToBackUp(at('theirs'), at('b.keys')).write()
   await expectDamage('b', /do not belong/)
   t.regex((await runKonor(home, ['restore', at('b'), '--data', at('new')])).err, /OTHER_CLUSTER/)
   t.deepEqual(readdirSync(at('new')), [])
@@ -145,7 +145,14 @@ test.serial(
       return out + err
     }
     t.regex(await konor('journal', 'verify', '--data', dataDir), /^journal intact\n/)
-    t.regex(await konor('backup', file, '--data', dataDir), /but 1 sealed value needs a values\.keys/)
+    t.regex(
+      await konor('backup', file, '--data', dataDir, '--without-value-keys'),
+      /but 1 sealed value needs a values\.keys/,
+    )
+    t.regex(await konor('restore', file, '--data', join(home, 'new')), /warning: 1 sealed .* cannot decrypt/)
+    // A script that deletes only the backup leaves the key file of the earlier run.
+    rmSync(file)
+    t.regex(await konor('backup', file, '--data', dataDir), /^journal intact\n/)
     writeFileSync(join(dataDir, 'journal/abandoned'), '')
     t.regex(await konor('journal', 'copy', dataDir, copy), /warning: the source is outdated/)
     t.regex(await konor('journal', 'verify', '--data', copy), /^journal OUTDATED/)

@@ -2,18 +2,19 @@ import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'no
 import { join } from 'node:path'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { keysToBackUp } from './commands/backup.ts'
+import { keysToBackUp } from '../server/central/operations/backup-keys.ts'
 import { runKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
-test('a backup accepts an existing key file with the same keys and never overwrites different keys', t => {
+test('a backup accepts an existing key file with the same keys and never overwrites different keys', async t => {
   const dataDir = tempDir(t)
   const file = join(dataDir, 'monday.backup.keys')
   writeFileSync(join(dataDir, 'cluster.key'), 'one')
   const first = keysToBackUp(dataDir, file)
   t.false(existsSync(file))
-  t.is(first.write(), 1)
+  writeFileSync(join(dataDir, '.monday.backup.keys.new'), '', { mode: 0o644 })
+  t.is(await first.write(), 1)
   t.is(statSync(file).mode & 0o777, 0o600)
-  t.is(keysToBackUp(dataDir, file).write(), 1)
+  t.is(await keysToBackUp(dataDir, file).write(), 1)
 
   const before = readFileSync(file, 'utf8')
   writeFileSync(join(dataDir, 'cluster.key'), 'two')

@@ -31,7 +31,7 @@ export type JournalStorage = 'sqlite' | 'nats'
 
 const RECOVERY_STEPS: Readonly<Record<JournalStorage, string>> = {
   sqlite:
-    'Check `--data`, `--journal` and the mounted volumes. To restore, run `konor restore FILE --data NEW-DIR`, copy `values.keys` into NEW-DIR, and run `konor up --data NEW-DIR`. Preview the takeover with `konor diff`, then restart central once with `--take-over`.',
+    'Check `--data`, `--journal` and the mounted volumes. To restore, run `konor restore FILE --data NEW-DIR` and `konor up --data NEW-DIR`. Preview the takeover with `konor diff`, then restart central once with `--take-over`.',
   nats: 'Check `--journal`, `--journal-name` and the volumes of NATS. To restore, or to move from SQLite, stop all centrals and run `konor journal copy DIR nats://HOST:PORT`. DIR is a journal copy, or the target of `konor restore FILE --data DIR`. Start the centrals, preview the takeover with `konor diff`, then restart one central once with `--take-over`. If a stream of the lost journal remains, delete it first or use a new `--journal-name`.',
 }
 

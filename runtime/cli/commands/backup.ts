@@ -1,4 +1,4 @@
-import { createReadStream, existsSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { createReadStream, existsSync, rmSync, statSync } from 'node:fs'
 import { mkdtemp, open } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve as resolvePath } from 'node:path'
@@ -6,7 +6,6 @@ import process from 'node:process'
 import { parseDuration } from '../../../actors/domain/duration.ts'
 import { isInPod } from '../../lib/ports/node/in-pod.ts'
 import { listBackups, pruneBackups, storeBackup } from '../../server/central/operations/backup-directory.ts'
-import { RING_FILE } from '../../server/central/keys/ring-file.ts'
 import { writeSecret } from '../../server/central/keys/secret-file.ts'
 import {
   type BackupKeys,
@@ -17,11 +16,16 @@ import {
 import {
   backupKeysFile,
   describeSealedWithoutKeys,
+  IDENTITY_FILES,
+  KEY_FILES,
   keysIn,
+  keysToBackUp,
   NO_CLUSTER_KEY,
   readBackupKeys,
-  readKeys,
+  requireOutsideKeys,
 } from '../../server/central/operations/backup-keys.ts'
+import { locationsOf } from '../../server/central/operations/data-locations.ts'
+import { type NatsAddress, natsAddressOf } from '../../journal/jetstream/nats-address.ts'
 import { recordBackup } from '../../server/central/operations/last-backup.ts'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { backupPaths, journalPaths } from '../../journal/journal-paths.ts'
@@ -31,7 +35,7 @@ import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import type { Session } from '../session.ts'
 import { type JournalChecks, journalChecks } from './journal-checks.ts'
-import { dataDirOf, printReport } from './journal.ts'
+import { copyFromNats, dataDirOf, printReport } from './journal.ts'
 import type { TakeOverFlags } from './up.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { invalidValue, usageError } from '../arguments.ts'
@@ -44,29 +48,45 @@ interface DataOptions {
   readonly data?: string
 }
 
+interface BackupOptions extends DataOptions {
+  readonly keep?: string
+  readonly withoutValueKeys?: boolean
+}
+
+/** What to back up. */
+interface Source {
+  readonly dataDir: string
+  readonly keyFiles: readonly string[]
+}
+
 /** Declares `konor backup` and `konor restore`. */
 export function declareBackup(program: CliCommand): void {
   program
     .command('backup')
     .summary("back up central's journal to a file")
     .description(
-      "Back up central's journal, including its archives and blobs, to FILE, and its keys to FILE.keys. The backup is verified before FILE is created. With -, the command writes one stream to standard output that contains the journal and all keys, including values.keys. With --keep, it writes that stream to a new file in a directory. Central can keep running.",
+      "Back up central's journal, including its archives and blobs, to FILE, and all its keys to FILE.keys. The backup is verified before FILE is created. With -, the command writes the journal and the keys as one stream to standard output. With --keep, it writes that stream to a new file in a directory. Central can keep running. If the journal is on NATS, use the data directory of any central.",
     )
     .argument('<file>', 'new backup file, - for standard output, or a directory with --keep')
     .option(
       '--keep <duration>',
-      "add a backup with all keys to the directory, and delete this cluster's backups there that are older",
+      "add a backup to the directory, and delete this cluster's backups there that are older",
     )
     .option('--data <dir>', 'data directory')
+    .option(
+      '--without-value-keys',
+      'omit values.keys, which decrypts sealed values; you must then store it yourself',
+    )
     .example('konor backup monday.backup --data DIR', 'Back up before an upgrade')
     .example('konor backup - > monday.backup', 'Stream the journal and keys, for example from a container')
     .example('konor backup /mnt/backups --keep 14d', 'Back up from a daily timer')
     .next('konor journal verify FILE.')
-    .run(async (session, file: string, options: DataOptions & { readonly keep?: string }) => {
+    .run(async (session, file: string, options: BackupOptions) => {
       const dataDir = dataDirOf(options)
+      const source = { dataDir, keyFiles: options.withoutValueKeys ? IDENTITY_FILES : KEY_FILES }
       const startedMs = nodeClock.wallMs()
-      if (options.keep !== undefined) await backUpToDirectory(session, dataDir, file, options.keep)
-      else await (file === '-' ? backUpToOutput(session, dataDir) : backUpToFile(session, dataDir, file))
+      if (options.keep !== undefined) await backUpToDirectory(session, source, file, options.keep)
+      else await (file === '-' ? backUpToOutput(session, source) : backUpToFile(session, source, file))
       if (file !== '-' && staysInPod(file, dataDir))
         return session.io.note(
           `warning: ${file} is lost together with central's pod or volume, so central does not count it as a backup. Set backup.schedule in the Helm chart, or run konor backup - > FILE`,
@@ -146,7 +166,7 @@ function isDirectory(path: string): boolean {
 
 async function backUpToDirectory(
   session: Session,
-  dataDir: string,
+  source: Source,
   directory: string,
   keep: string,
 ): Promise<void> {
@@ -158,8 +178,8 @@ async function backUpToDirectory(
     })
   const { clusterIdIn } = await import('../../server/central/history/known-cluster.ts')
   const { withCodedErrors } = await import('../../journal/sqlite/journal-error.ts')
-  const [cluster, wallMs] = [clusterIdIn(dataDir) ?? 'unknown', nodeClock.wallMs()]
-  const file = await backUpToStream(session, dataDir, stream =>
+  const [cluster, wallMs] = [clusterIdIn(source.dataDir) ?? 'unknown', nodeClock.wallMs()]
+  const file = await backUpToStream(session, source, stream =>
     withCodedErrors(`write a backup to ${directory}`, () =>
       storeBackup(directory, { cluster, wallMs }, stream),
     ),
@@ -172,15 +192,16 @@ async function backUpToDirectory(
   await session.print({ data: { file, deleted }, names: [file], text: () => `${file}\n` })
 }
 
-async function backUpToFile(session: Session, dataDir: string, file: string): Promise<void> {
+async function backUpToFile(session: Session, { dataDir, keyFiles }: Source, file: string): Promise<void> {
   if (!existsSync(dirname(file)))
     throw usageError(`cannot find the directory ${dirname(file)}`, {
       help: 'Create it, or choose another path for the backup.',
     })
-  const keys = keysToBackUp(dataDir, backupKeysFile(file))
+  const keys = keysToBackUp(dataDir, backupKeysFile(file), keyFiles)
   const checks = await journalChecks(session.io, 'tail')
-  const report = await copyJournal(dataDir, file, checks.options)
-  const keyCount = keys.write()
+  const report = await copyJournal(session.io, dataDir, file, checks.options)
+  const { withCodedErrors } = await import('../../journal/sqlite/journal-error.ts')
+  const keyCount = await withCodedErrors(`write ${backupKeysFile(file)}`, () => keys.write())
   // Wrong keys fail the command, but the verified journal is still worth keeping.
   const saved = readBackupKeys(file)
   const { SqliteJournal } = await import('../../journal/sqlite-journal.ts')
@@ -194,46 +215,45 @@ async function backUpToFile(session: Session, dataDir: string, file: string): Pr
   await printReport(session, { ...report, sealedWithoutKeys })
   session.io.note(`backed up ${dataDir}`)
   if (!('cluster.key' in saved)) session.io.note(NO_CLUSTER_KEY)
-  if (keyCount > 0)
-    session.io.note(
-      `the keys are in ${backupKeysFile(file)}: store that file as a secret. To restore sealed values, also back up values.keys`,
-    )
+  if (keyCount > 0) session.io.note(`the keys are in ${backupKeysFile(file)}: store that file as a secret`)
+  requireOutsideKeys(dataDir, keyFiles, saved)
 }
 
-async function backUpToOutput(session: Session, dataDir: string): Promise<void> {
+async function backUpToOutput(session: Session, source: Source): Promise<void> {
   if (process.stdout.isTTY)
     throw usageError('standard output is a terminal, and a backup is binary', {
       help: 'Redirect it: `konor backup - > FILE`. With kubectl exec or docker exec, leave out -t.',
     })
-  await backUpToStream(session, dataDir, async stream => {
+  await backUpToStream(session, source, async stream => {
     for await (const chunk of stream) await writeOutput(chunk)
   })
 }
 
 async function backUpToStream<Result>(
   { io }: Session,
-  dataDir: string,
+  { dataDir, keyFiles }: Source,
   write: (stream: AsyncIterable<Uint8Array>) => Promise<Result>,
 ): Promise<Result> {
   const checks = await journalChecks(io, 'tail')
   // The temporary file is unlinked before the first write, so an interrupted transfer leaves no copy.
   const { report, backup } = await withTemporaryFile(async file => ({
-    report: await copyJournal(dataDir, file, {
+    report: await copyJournal(io, dataDir, file, {
       ...checks.options,
-      checkIntact: journal => warnOfSealed(io, checks, journal, keysIn(dataDir, STREAM_KEY_FILES)),
+      checkIntact: journal => warnOfSealed(io, checks, journal, keysIn(dataDir, keyFiles)),
     }),
     backup: await open(file, 'r'),
   }))
   try {
     // Read the keys after the journal, so that they include every key that sealed one of its values.
-    const keys = keysIn(dataDir, STREAM_KEY_FILES)
+    const keys = keysIn(dataDir, keyFiles)
     const result = await write(encodeBackupStream(backup, keys))
     io.note(`backed up ${dataDir} to sequence ${report.toSeq}, timeline ${report.timeline}`)
     if (report.isUnfinishedCopy === true) io.note('warning: the journal is an unfinished copy')
-    const [included, absent] = [Object.keys(keys), STREAM_KEY_FILES.filter(name => !(name in keys))]
+    const [included, absent] = [Object.keys(keys), keyFiles.filter(name => !(name in keys))]
     if (included.length > 0) io.note(`the backup contains ${included.join(', ')}: store it as a secret`)
     if (absent.length > 0) io.note(`not in ${dataDir}, so not in the backup: ${absent.join(', ')}`)
     if (!('cluster.key' in keys)) io.note(NO_CLUSTER_KEY)
+    requireOutsideKeys(dataDir, keyFiles, keys)
     return result
   } finally {
     await backup.close()
@@ -263,7 +283,33 @@ async function warnOfSealed(
   if (count > 0) io.note(`warning: ${describeSealedWithoutKeys(count)}`)
 }
 
-async function copyJournal(dataDir: string, file: string, checks: CheckOptions): Promise<JournalReport> {
+/** A journal on NATS is copied to a temporary directory first. */
+async function copyJournal(
+  io: Session['io'],
+  dataDir: string,
+  file: string,
+  checks: CheckOptions,
+): Promise<JournalReport> {
+  const locations = locationsOf(dataDir)
+  const { log } = locations
+  if (log === undefined) return backUpDirectory(dataDir, file, checks)
+  return withTemporaryFile(async copy => {
+    await copyFromNats(io, locations.needsLogin ? withLogin(log) : log, copy)
+    return backUpDirectory(copy, file, checks)
+  })
+}
+
+function withLogin(log: NatsAddress): NatsAddress {
+  const url = process.env['KONOR_JOURNAL']
+  const address = url ? natsAddressOf(url, { name: log.name }) : undefined
+  if (address?.password !== undefined)
+    return { ...log, ...address, requiresTls: !!(log.requiresTls || address.requiresTls) }
+  throw usageError("central's NATS URL has credentials, and its data directory does not store them", {
+    help: 'Set KONOR_JOURNAL to that URL, or start central with `--nats-password-file`.',
+  })
+}
+
+async function backUpDirectory(dataDir: string, file: string, checks: CheckOptions): Promise<JournalReport> {
   const { backupDataDirectory } = await import('../../journal/backup.ts')
   try {
     return await backupDataDirectory(dataDir, file, checks)
@@ -271,7 +317,7 @@ async function copyJournal(dataDir: string, file: string, checks: CheckOptions):
     if (!isKonorError(cause, 'KONOR_JOURNAL_MISSING')) throw cause
     throw new KonorError(cause.code, cause.message, {
       cause,
-      help: 'Specify the data directory with `--data DIR`. If the journal is on NATS, run `konor journal copy nats://HOST:PORT COPY-DIR` first, then back up COPY-DIR.',
+      help: 'Specify the data directory with `--data DIR`. If the journal is on NATS, a central of this release must have run on that directory. Otherwise run `konor journal copy nats://HOST:PORT COPY-DIR` first, then back up COPY-DIR.',
     })
   }
 }
@@ -325,66 +371,32 @@ function chooseBackup(directory: string): KonorError {
 async function restoreFile(session: Session, file: string, keys: BackupKeys, dataDir: string): Promise<void> {
   const { restoreJournal } = await import('../../journal/restore.ts')
   const checks = await journalChecks(session.io, 'tail')
+  let sealedWithoutKeys = 0
   const head = await restoreJournal(file, dataDir, {
     clock: nodeClock,
     random: nodeRandom,
     ...checks.options,
     async checkIntact(journal) {
       await checks.checkKeys(journal, keys)
-      await warnOfSealed(session.io, checks, journal, keys)
+      sealedWithoutKeys = await checks.countSealed(journal, keys)
     },
   })
-  for (const name of STREAM_KEY_FILES) {
+  for (const name of KEY_FILES) {
     const encoded = keys[name]
     if (encoded !== undefined) await writeSecret(dataDir, name, Buffer.from(encoded, 'base64'))
   }
   const text = `restored to sequence ${head.seq}, now timeline ${head.timeline}\n`
   await session.print({ data: head, names: [`journal/${head.seq}`], text: () => text })
-  if (!KEY_FILES.some(name => name in keys))
+  if (!IDENTITY_FILES.some(name => name in keys))
     session.io.note(
       'the backup contains no keys: copy cluster.key and admin.key into the data directory before you start central',
     )
-  if (!(RING_FILE in keys))
-    session.io.note('to decrypt sealed values, copy values.keys from the old data directory')
+  if (sealedWithoutKeys > 0)
+    session.io.note(
+      `warning: ${describeSealedWithoutKeys(sealedWithoutKeys)}. Without it, central cannot decrypt them, and new nodes cannot start. Copy values.keys into ${dataDir} before you start central, or set those values again`,
+    )
   session.io.note('changes accepted after the backup are not in the restored data')
   session.io.note(
     'API keys that were revoked or rotated after the backup are valid again: see konor key ls and konor key rotate',
   )
-}
-
-/**
- * The key files in central's data directory. Without them, agents and callers cannot authenticate with a restored
- * central.
- */
-const KEY_FILES = ['cluster.key', 'admin.key'] as const
-/** A stream is the only way to get a backup out of a container, so it also contains the keys for sealed values. */
-const STREAM_KEY_FILES = [...KEY_FILES, RING_FILE]
-
-/** The keys of one data directory, ready to be written to a backup. */
-export interface KeysToBackUp {
-  /** Writes the keys with owner-only permissions and returns their number. */
-  write(): number
-}
-
-/**
- * Reads the keys before the journal is copied. Throws `KONOR_JOURNAL_TARGET_EXISTS` if `file` has different keys,
- * because missing keys would otherwise be noticed only at restore time. The same keys from an earlier backup are
- * accepted.
- */
-export function keysToBackUp(dataDir: string, file: string): KeysToBackUp {
-  const keys = keysIn(dataDir, KEY_FILES)
-  const found = Object.keys(keys)
-  const text = `${JSON.stringify(keys, null, 2)}\n`
-  const exists = existsSync(file)
-  if (exists && found.length > 0 && readKeys(file).toString('utf8') !== text)
-    throw new KonorError(
-      'KONOR_JOURNAL_TARGET_EXISTS',
-      `${file} already exists with different keys, which may belong to an older backup. Use another file name, or move that file`,
-    )
-  return {
-    write() {
-      if (found.length > 0 && !exists) writeFileSync(file, text, { mode: 0o600, flag: 'wx' })
-      return found.length
-    },
-  }
 }

@@ -11,6 +11,8 @@ import {
 import type { BackupKeys } from '../../server/central/operations/backup-stream.ts'
 import type { CopySource } from '../../journal/copy-journal.ts'
 import type { JournalReport } from '../../journal/verify-journal.ts'
+import type { NatsAddress } from '../../journal/jetstream/nats-address.ts'
+import { closeAfter } from '../../lib/io/close-after.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
@@ -26,6 +28,8 @@ import { RING_FILE } from '../../server/central/keys/ring-file.ts'
 
 const UNFINISHED = 'UNFINISHED: the records are intact, but `konor journal copy` did not complete'
 const OUTDATED = 'central has moved to NATS, so this journal lacks all later changes'
+
+const NATS_PORTS = { clock: nodeClock, random: nodeRandom, logger: silentLogger }
 
 interface Report extends JournalReport {
   /** The sealed values in use that the keys next to the journal do not decrypt. */
@@ -141,7 +145,7 @@ function declareCopy(journal: CliCommand): void {
   copy
     .summary('copy a journal between SQLite and NATS')
     .description(
-      'Copy a journal between a data directory and NATS, and verify that the hash chains match. The source is not modified. Centrals on NATS can keep running while you copy their journal, which is how you back them up. Stop all other centrals first. If a copy is interrupted, run the command again to resume it. Central does not start on an incomplete copy. On a complete copy, it stays in read-only recovery mode until you start it with --take-over.',
+      'Copy a journal between a data directory and NATS, and verify that the hash chains match. The source is not modified. Centrals on NATS can keep running while you copy their journal. Stop all other centrals first. If a copy is interrupted, run the command again to resume it. Central does not start on an incomplete copy. On a complete copy, it stays in read-only recovery mode until you start it with --take-over.',
     )
     .argument('<from>', 'source: a data directory or nats://HOST:PORT[,…]')
     .argument('<to>', 'destination in the same form: empty, or an earlier copy to resume')
@@ -150,7 +154,7 @@ function declareCopy(journal: CliCommand): void {
       'konor journal copy DIR nats://n1:4222,nats://n2:4222,nats://n3:4222',
       'Move a single central to high availability',
     )
-    .example('konor journal copy nats://n1:4222 DIR', 'Back up a NATS journal, or return to a single central')
+    .example('konor journal copy nats://n1:4222 DIR', 'Return to a single central')
     .next(
       'konor up --journal nats://n1:4222,… --cluster-key DIR/cluster.key --take-over. Agents identify central by that key. For sealed values, add --value-keys DIR/values.keys.',
     )
@@ -212,6 +216,21 @@ async function copyAndReport(
     session.io.note('the source has an active leader; run the copy again to include newer records')
 }
 
+/** Copies a journal from NATS into a new data directory. Its centrals may keep running. */
+export async function copyFromNats(io: Session['io'], address: NatsAddress, dataDir: string): Promise<void> {
+  const { openStreamToCopy } = await import('../../journal/jetstream/open-to-copy.ts')
+  const { openSqliteToCopy } = await import('../../journal/sqlite-to-copy.ts')
+  const { copyJournal } = await import('../../journal/copy-journal.ts')
+  const { rethrowWithReplicaAdvice } = await import('../../journal/stream/corrupt-stream.ts')
+  const { options } = await journalChecks(io, 'history')
+  const source = await openStreamToCopy(address, NATS_PORTS)
+  await closeAfter(source.journal, async () =>
+    closeAfter((await openSqliteToCopy(dataDir, true)).journal, target =>
+      copyJournal(source, target, options).catch(rethrowWithReplicaAdvice),
+    ),
+  )
+}
+
 /** Loads the NATS client only on demand. */
 async function openToCopy(location: string, options: CopyOptions, create: boolean): Promise<CopySource> {
   const { isNatsUrl, natsAddressOf } = await import('../../journal/jetstream/nats-address.ts')
@@ -226,9 +245,8 @@ async function openToCopy(location: string, options: CopyOptions, create: boolea
   }
   const { openStreamToCopy, openStreamToFill } = await import('../../journal/jetstream/open-to-copy.ts')
   const access = natsAccessOf(name => options[camelCase(name)])
-  const ports = { clock: nodeClock, random: nodeRandom, logger: silentLogger }
   const address = natsAddressOf(location, { name: options.journalName, ...access })
-  return await (create ? openStreamToFill(address, ports) : openStreamToCopy(address, ports))
+  return await (create ? openStreamToFill(address, NATS_PORTS) : openStreamToCopy(address, NATS_PORTS))
 }
 
 /** Precedence: `--data`, `KONOR_DATA`, the default directory. */

@@ -29,6 +29,7 @@ import { closeAll, type Closers, type GossipOpener } from './compose-options.ts'
 import { feedGossipMetrics, feedMetrics } from './operations/feed-metrics.ts'
 import { KnownCluster } from './history/known-cluster.ts'
 import { readStartMode } from './history/start-mode.ts'
+import { recordLocations } from './operations/data-locations.ts'
 import { startMaintenance } from './operations/journal-maintenance.ts'
 import { leadWhenDiskHasSpace, type FullDiskOptions } from './lead-on-full-disk.ts'
 import { warnOfUndecryptable } from './reads/sealed-in-use.ts'
@@ -39,7 +40,7 @@ import { CentralMember } from './membership/central-member.ts'
 import { checkBackends, type CheckSettings } from './open-checks.ts'
 import { openRest, openSessions, type RestOptions } from './open-rest.ts'
 import { openSwarm } from './open-swarm.ts'
-import { openRingFile, RING_FILE } from './keys/ring-file.ts'
+import { openRingFile, RING_FILE, ringIn } from './keys/ring-file.ts'
 import { type GossipAddresses, gossipAddresses } from './membership/gossip-addresses.ts'
 import { adminKey, keepAdminKey, whenKeyRotated } from './keys/admin-key.ts'
 import { centralAnalytics, type AnalyticsSettings } from './central-analytics.ts'
@@ -166,6 +167,7 @@ async function open(
   )
   writes.follow(leader)
   await known.remember(leader.view)
+  await recordLocations({ dataDir, valueKeysFile: options.valueKeysFile, logger })
   closers.push(startJournalMaintenance(journal, options))
   feedMetrics(metrics, registry, leader, links)
   if (gossip !== undefined) feedGossipMetrics(metrics, leader, links, gossip)
@@ -221,7 +223,13 @@ async function ownSecrets(
   // An imported journal may come from replicas without a key file, which sealed with the key derived from the cluster
   // secret.
   const older = isFirstStart ? [] : [derivedSecret(tokenSecret)]
-  const ring = await openRingFile({ file, clock, random, reloads, first: fresh => [...older, fresh] })
+  const ring = await openRingFile({
+    file,
+    clock,
+    random,
+    reloads,
+    first: fresh => ringIn(dataDir) ?? [...older, fresh],
+  })
   return { apiKey: await adminKey(dataDir, { random, isFirst: isFirstStart }), ring }
 }
 

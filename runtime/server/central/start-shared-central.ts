@@ -21,6 +21,7 @@ import { closeAll, type Closers } from './compose-options.ts'
 import { checkBackends } from './open-checks.ts'
 import type { Replica, ReplicaRole } from './compose-replica.ts'
 import { rethrowWithReplicaAdvice } from '../../journal/stream/corrupt-stream.ts'
+import { recordLocations } from './operations/data-locations.ts'
 import { KnownCluster } from './history/known-cluster.ts'
 import { readStartMode } from './history/start-mode.ts'
 import { startMaintenance } from './operations/journal-maintenance.ts'
@@ -97,9 +98,11 @@ export async function startSharedCentral(options: SharedCentralOptions): Promise
       reloads: options.reloads,
       isBootstrapped,
     })
-    return await new SharedCentral(options, { keys, known, ring, service, journal, closers })
+    const central = await new SharedCentral(options, { keys, known, ring, service, journal, closers })
       .start(close)
       .catch(rethrowWithReplicaAdvice)
+    await recordLocations(options)
+    return central
   } catch (thrown) {
     await close()
     throw thrown

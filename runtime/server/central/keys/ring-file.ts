@@ -20,7 +20,7 @@ export const RING_FILE = 'values.keys'
 const LINE = /^(\S+) ([\w-]{43})$/
 const OTHERS_MAY_READ = 0o077
 
-const HEAD = `# Keys for sealed values. The newest key encrypts, and all keys decrypt. Store a copy separately from backups.
+const HEAD = `# Keys for sealed values. The newest key encrypts, and all keys decrypt. Protect this file and its backups.
 `
 
 export interface RingFileOptions {
@@ -59,10 +59,16 @@ export async function openSharedRing(
   // A formerly standalone central continues to use its own key file.
   const file = given ?? (readIfExists(own) === undefined ? undefined : own)
   if (file === undefined) return derivedRing(tokenSecret)
-  const first = async (fresh: RingSecret) => [
-    (await ports.isBootstrapped()) ? derivedSecret(tokenSecret) : fresh,
-  ]
+  const first = async (fresh: RingSecret) =>
+    ringIn(dataDir) ?? [(await ports.isBootstrapped()) ? derivedSecret(tokenSecret) : fresh]
   return openRingFile({ file, first, ...ports })
+}
+
+/** Returns the keys in a data directory, where a restore puts them. A missing `--value-keys` file starts with them. */
+export function ringIn(dataDir: string): readonly RingSecret[] | undefined {
+  const file = join(dataDir, RING_FILE)
+  const bytes = readIfExists(file)
+  return bytes && parseRing(file, new TextDecoder().decode(bytes))
 }
 
 class RingFile implements KeyRing {

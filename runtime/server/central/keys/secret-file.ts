@@ -18,7 +18,9 @@ export function readIfExists(file: string): Uint8Array | undefined {
 export async function writeSecret(directory: string, name: string, content: Uint8Array): Promise<void> {
   await mkdir(directory, { recursive: true, mode: 0o700 })
   const temporary = join(directory, `.${name}.new`)
-  const handle = await open(temporary, 'w', 0o600)
+  // An existing file would keep its owner and mode, and a backup's directory may be shared.
+  await rm(temporary, { force: true })
+  const handle = await open(temporary, 'wx', 0o600)
   try {
     await handle.writeFile(content)
     await handle.sync()

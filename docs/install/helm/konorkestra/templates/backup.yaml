@@ -82,8 +82,15 @@ template:
           - { name: data, mountPath: /data }
           - { name: backups, mountPath: /backups }
           - { name: tmp, mountPath: /tmp }
+          {{- /* Central may have its value keys on one of these. */}}
+          {{- range $central.extraVolumeMounts }}
+          - {{ toJson . }}
+          {{- end }}
     volumes:
       - { name: data, persistentVolumeClaim: { claimName: data-{{ include "konor.name" . }}-0 } }
       - { name: backups, persistentVolumeClaim: { claimName: {{ include "konor.backupClaim" . | quote }} } }
       - { name: tmp, emptyDir: {} }
+      {{- range $central.extraVolumes }}
+      - {{ toJson . }}
+      {{- end }}
 {{- end -}}
