@@ -25,7 +25,14 @@ export interface Freeze {
    * a freeze.
    */
   readonly sinceMs?: number
+  /** Set if the freeze started as an automatic one. It becomes manual when a user freezes the cluster as well. */
+  readonly thaws?: ThawMode
+  /** The late node whose newer values caused an automatic freeze. */
+  readonly node?: string
 }
+
+/** Whether central ends a takeover's freeze once no running value would change, or only a user does. */
+export type ThawMode = 'automatically' | 'manually'
 
 /** The leader's `--strict-access` and `--operators`. */
 export type AccessMode = {
@@ -46,6 +53,8 @@ export interface ClusterContext {
   readonly looking?: RecoveryReason | undefined
   /** Sequence number of the last takeover. */
   readonly takenOverSeq?: number
+  /** From a default takeover until a user thaws. A node that reports newer values then freezes the cluster. */
+  readonly keepsRunningValues?: boolean
   /** Future link addresses of central. Agents receive them in addition to the current ones. */
   readonly announced?: readonly string[]
   /** Absent before fold version 12. */
@@ -56,12 +65,17 @@ export type ClaimRole = RecoveryReason | 'take-over'
 
 type ClusterEvent =
   /** Starts a leadership term. Without `role`, recovery mode is unchanged. */
-  | { readonly type: 'BEGAN'; readonly role?: ClaimRole; readonly access?: AccessMode }
+  | {
+      readonly type: 'BEGAN'
+      readonly role?: ClaimRole
+      readonly access?: AccessMode
+      readonly keepsRunningValues?: true
+    }
   | { readonly type: 'CLAIMED' }
   | { readonly type: 'ANNOUNCE'; readonly addresses: readonly string[] }
   | { readonly type: 'ROTATE_KEY'; readonly id: string; readonly digest: string; readonly serial: string }
-  | { readonly type: 'FREEZE'; readonly by: string }
-  | { readonly type: 'THAW'; readonly by: string }
+  | { readonly type: 'FREEZE'; readonly by: string; readonly isAutomatic?: true; readonly node?: string }
+  | { readonly type: 'THAW'; readonly by: string; readonly isAutomatic?: true }
   | { readonly type: 'ENTER'; readonly job: string }
   | { readonly type: 'WITHDRAW'; readonly job: string }
 
@@ -108,24 +122,38 @@ export const clusterStatechart = defineStatechart<ClusterContext>()({
           WITHDRAW: { actions: 'removeWaitingJob' },
           ROTATE_KEY,
           CLAIMED: { actions: 'recordDeadlinesStopped' },
+          FREEZE: { guard: 'replacesAutomaticFreeze', actions: ['makeFreezeManual', 'announceFreeze'] },
           THAW: { target: 'open', actions: ['announceThaw', 'admitWaitingJobs', 'clearFreeze'] },
         },
       },
     },
   },
-  guards: {},
+  guards: {
+    replacesAutomaticFreeze: ({ frozen }, { isAutomatic }: On<ClusterEvent, 'FREEZE'>) =>
+      frozen?.thaws === 'automatically' && isAutomatic === undefined,
+  },
   updates: {
-    setFreeze: (_, { by, at }: On<ClusterEvent, 'FREEZE'>) => ({
+    setFreeze: (_, { by, isAutomatic, node, at }: On<ClusterEvent, 'FREEZE'>) => ({
       frozen: {
         by,
         atMs: at.wallMs,
         ...(at.fold < SINCE.freezeStopsDeadlines ? {} : { sinceMs: at.timeMs }),
+        ...(isAutomatic && { thaws: 'automatically' as const }),
+        ...(node !== undefined && { node }),
       },
+    }),
+    makeFreezeManual: ({ frozen }, { by }: On<ClusterEvent, 'FREEZE'>) => ({
+      frozen: frozen && { ...frozen, by, thaws: 'manually' as const },
     }),
     // The first record of fold version 5 is a claim. An older freeze stops rollout deadlines from that record on.
     recordDeadlinesStopped: ({ frozen }, { at }: On<ClusterEvent, 'CLAIMED'>) =>
       frozen === null || frozen.sinceMs !== undefined ? {} : { frozen: { ...frozen, sinceMs: at.timeMs } },
-    recordLeadershipClaim: ({ claims = [] }, { role, access, at }: On<ClusterEvent, 'BEGAN'>) => ({
+    recordLeadershipClaim: (
+      { claims = [], keepsRunningValues: wasKeeping },
+      { role, access, keepsRunningValues, at }: On<ClusterEvent, 'BEGAN'>,
+    ) => ({
+      ...(role === 'take-over' &&
+        (keepsRunningValues ?? wasKeeping) && { keepsRunningValues: !!keepsRunningValues }),
       ...(access && { access }),
       claims: [...claims, { seq: at.seq, wallMs: Math.floor(at.wallMs) }].slice(-CLAIMS_KEPT_MAX),
       ...(role === 'take-over' ? { looking: undefined, takenOverSeq: at.seq } : role && { looking: role }),
@@ -136,7 +164,11 @@ export const clusterStatechart = defineStatechart<ClusterContext>()({
     setAnnouncedAddresses: (_, { addresses }: On<ClusterEvent, 'ANNOUNCE'>) => ({
       announced: addresses,
     }),
-    clearFreeze: () => ({ frozen: null, waiting: [] }),
+    clearFreeze: ({ keepsRunningValues }, { isAutomatic }: On<ClusterEvent, 'THAW'>) => ({
+      frozen: null,
+      waiting: [],
+      ...(keepsRunningValues && !isAutomatic && { keepsRunningValues: false }),
+    }),
     addWaitingJob: ({ waiting }, event: On<ClusterEvent, 'ENTER'>) => ({ waiting: [...waiting, event.job] }),
     removeWaitingJob: ({ waiting }, event: On<ClusterEvent, 'WITHDRAW'>) => ({
       waiting: waiting.filter(id => id !== event.job),

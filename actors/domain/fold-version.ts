@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 35
+export const FOLD_VERSION = 36
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -230,6 +230,9 @@ export const SINCE = {
 
   /** A soak starts again when a deploy replaces a broken upstream service. */
   replacementsRestartSoaks: 35,
+
+  // Version 36.
+  // The freeze of a takeover can end automatically. A late node with newer values starts it again.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -130,7 +130,7 @@ testInFull('a central restored from a backup serves its agents under a new journ
   t.not((await konor(['restore', 'monday.backup', '--data', 'central'])).code, 0)
   t.is((await restore('monday.backup', 'restored')).code, 0)
 
-  central = await up('restored', ['--take-over'])
+  central = await up('restored', ['--take-over', '--no-frozen'])
   // Until it becomes the leader, a central on a shared journal serves the restored state unchanged.
   const timelineAfter = (before: number): Promise<number> =>
     pollUntil('it continues in a new timeline', async () => {
@@ -161,7 +161,7 @@ testInFull('a central restored from a backup serves its agents under a new journ
   // Restore the same backup again. The second restore must not reuse IDs from the first.
   await central.stop()
   t.is((await restore('monday.backup', 'again')).code, 0)
-  await up('again', ['--take-over'])
+  await up('again', ['--take-over', '--no-frozen'])
   await timelineAfter(restored)
   const last = await change(4)
   t.is(last.code, 0, last.err)

@@ -107,7 +107,7 @@ test('a restored backup starts in recovery mode, and takeover is a rollout that 
   t.false(fleet.given.includes(1000))
   await looking.stop()
 
-  await up('restored', ['--take-over'])
+  await up('restored', ['--take-over', '--no-frozen'])
   const waitsForPerson = () =>
     pollUntil('the first wave waits', async () =>
       /promote/.test((await get<GroupView>('groups/payments')).rollout?.waitsFor ?? ''),
@@ -139,10 +139,11 @@ test('a frozen takeover keeps a kill switch that was set after the backup', asyn
   await run(0, 0)
   await fleet.central.stop()
   t.is((await fleet.restore('monday', 'restored')).code, 0)
-  if (isJournalInFiles()) await succeed('restore --take-over --frozen --data restored')
-  await up('restored', isJournalInFiles() ? [] : ['--take-over', '--frozen'])
+  if (isJournalInFiles()) await succeed('restore --take-over --data restored')
+  await up('restored', isJournalInFiles() ? [] : ['--take-over'])
   await pollUntil('the revision is adopted', async () => (await get<FleetDiffView>('fleet/diff')).changed)
   t.regex((await konor(['diff'])).out, /-rate-limit: 0\n\+rate-limit: 1000/)
+  t.regex((await konor(['doctor'])).out, /nodes run newer values than the restored data in: payments/)
   for (const command of ['config set /teams/payments region=us', 'rollout undo payments'])
     t.regex((await konor(command.split(' '))).err, /konor apply -f FILE --urgent/)
 
@@ -156,6 +157,45 @@ test('a frozen takeover keeps a kill switch that was set after the backup', asyn
   t.false(fleet.given.includes(1000))
 })
 
+test('a frozen takeover thaws automatically once every node has reported, also across kill -9', async t => {
+  const fleet = await startFleet(t)
+  const { up, konor, get, run, succeed } = fleet
+  t.is((await konor(['backup', 'monday', '--data', await fleet.journalOf()])).code, 0)
+  await fleet.central.kill()
+  await fleet.agents[1]?.stop()
+  t.is((await fleet.restore('monday', 'restored')).code, 0)
+  const first = await up('restored', ['--take-over'])
+  await pollUntil('only n2 is missing', async () => /their values: n2\./.test((await konor(['doctor'])).out))
+  const job = await succeed('config set /teams/payments rate-limit=5 -o name')
+  await first.kill()
+  await up('restored')
+  t.like(await get('freeze'), { frozen: true })
+  await fleet.agent('n2')
+  await succeed(`wait ${job.trim()} --for=committed`)
+  await run(5, 5)
+})
+
+test('a frozen takeover keeps a kill switch on an ephemeral node that joined after the backup', async t => {
+  const { up, agent, konor, home, journalOf, restore } = await startCluster(t)
+  const central = await up()
+  await konor(['apply', '-f', 'payments.yaml', '--wait'])
+  const token = (await konor(['token', 'create', 'payments', '--ephemeral'])).out.trim()
+  t.is((await konor(['backup', 'monday', '--data', await journalOf()])).code, 0)
+  await konor('config set /teams/payments rate-limit=0 --urgent --message outage --wait'.split(' '))
+  await agent('pod', token)
+  const read = async () =>
+    (await konor(['read', 'payments', 'rate-limit', '--socket', join(home, 'pod.sock')])).out
+  await pollUntil('the pod has the kill switch', async () => (await read()) === '0\n')
+  await central.kill()
+  t.is((await restore('monday', 'restored')).code, 0)
+  await up('restored', ['--take-over'])
+  await pollUntil('the pod has joined again', async () =>
+    /operating/.test((await konor(['get', 'nodes'])).out),
+  )
+  t.is(await read(), '0\n')
+  t.regex((await konor(['doctor'])).out, /nodes run newer values/)
+})
+
 for (const next of ['an apply', 'an urgent apply', 'no apply'])
   test(`a frozen takeover keeps the values of a group with overrides until the thaw, after ${next}`, async t => {
     const fleet = await startFleet(t, { manifest: OVERRIDDEN })
@@ -164,7 +204,7 @@ for (const next of ['an apply', 'an urgent apply', 'no apply'])
     await succeed('config set /teams/payments rate-limit=0 --urgent --message outage --wait')
     await fleet.central.stop()
     t.is((await fleet.restore('monday', 'restored')).code, 0)
-    await fleet.up('restored', ['--take-over', '--frozen'])
+    await fleet.up('restored', ['--take-over', ...(next === 'no apply' ? [] : ['--frozen'])])
     await pollUntil('a node has reported', async () => (await get<FleetDiffView>('fleet/diff')).changed)
     const edit = await konor('config set /teams/payments region=us --urgent --message outage'.split(' '))
     t.regex(edit.err, /may revert its other keys/)

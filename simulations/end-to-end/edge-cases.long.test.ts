@@ -93,7 +93,14 @@ test.serial('agents that are ahead of a restored backup converge on its state', 
   const lost = await committedRevisions(cluster)
   await central.kill()
   cluster.dataDir = join(directory, 'restored')
-  const restored = await cluster.konor('restore', file, '--data', cluster.dataDir, '--take-over')
+  const restored = await cluster.konor(
+    'restore',
+    file,
+    '--data',
+    cluster.dataDir,
+    '--take-over',
+    '--no-frozen',
+  )
   t.is(restored.code, 0, restored.stderr)
   await placeJournal(run, cluster.dataDir)
   for (const key of ['admin.key', 'cluster.key']) copyFileSync(join(dataDir, key), join(cluster.dataDir, key))

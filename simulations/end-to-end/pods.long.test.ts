@@ -143,7 +143,7 @@ withPods("the guide's backup procedure restores central after the loss of its vo
 
   await shell(`helm uninstall konor --wait; kubectl delete pvc data-konor-0
     helm install konor ${CHART} --wait ${WAIT}`)
-  await shell(`kubectl exec -i konor-0 -- konor restore - --data /data/restored --take-over < konor.backup
+  await shell(`kubectl exec -i konor-0 -- konor restore - --data /data/restored --take-over --no-frozen < konor.backup
     helm upgrade konor ${CHART} --reuse-values --set central.dataDir=/data/restored --wait ${WAIT}`)
   // The two pods in the backup have already started with this value once.
   await untilStarts(5, 'hello')
@@ -584,7 +584,7 @@ withPods(
     await until('konor get groups')
     await t.throwsAsync(shell('konor config get /vault/password --reveal'), { message: /NOT_FOUND/ })
     t.true((await node.shell(`! ${documented('restore /backups').trim()} 2>&1`)).includes(backup))
-    await node.shell(`backup=${backup}\n${documented('--take-over --frozen')}`)
+    await node.shell(`backup=${backup}\n${documented('/data/restored --take-over')}`)
     t.is(await shell('konor config get /vault/password --reveal'), 'correct-horse\n')
     await until('konor get nodes | grep "konor-sync.*alive"')
     await shell(`konor thaw; helm upgrade konor ${CHART} --reuse-values --wait ${WAIT}`)

@@ -84,7 +84,7 @@ testWithNats('a backup under writes restores a cluster that lost all NATS data',
   )
   await konor('journal', 'copy', copy, nats.url)
   for (const other of cluster.centrals) if (other !== central) await cluster.restart(other)
-  flags.push('--take-over')
+  flags.push('--take-over', '--no-frozen')
   await cluster.restart(central)
   // A takeover first commits the content that the nodes run, under a new number.
   await untilAgentsFollow(central, lostRevision)

@@ -118,7 +118,7 @@ export const engineErrors = errorTable({
     exit: 4,
     retryable: false,
     title: 'Central is in read-only recovery mode',
-    help: 'Its data was restored or copied, or the nodes follow another central. `konor diff` shows what a takeover would change. Make sure that no other central of this cluster is running, then start this central once with `konor up --take-over --frozen`.',
+    help: 'Its data was restored or copied, or the nodes follow another central. `konor diff` shows what a takeover would change. Make sure that no other central of this cluster is running, then start this central once with `konor up --take-over`.',
   },
   KONOR_ENGINE_NO_LEADER: {
     status: 503,

@@ -55,14 +55,14 @@ export const linkErrors = errorTable({
     exit: 4,
     retryable: true,
     title: 'The agent follows another central of this cluster',
-    help: "This central's journal is missing records that the agent has seen, so it is outdated or a copy. The agent still serves its current revisions and tries to reach the other central. Stop this central. If the other one is permanently lost, start this one once with `konor up --take-over --frozen`.",
+    help: "This central's journal is missing records that the agent has seen, so it is outdated or a copy. The agent still serves its current revisions and tries to reach the other central. Stop this central. If the other one is permanently lost, start this one once with `konor up --take-over`.",
   },
   KONOR_LINK_LOOKING: {
     status: 503,
     exit: 6,
     retryable: true,
     title: 'Central is in read-only recovery mode and does not accept agents',
-    help: "Central's data was restored or copied. The agent still serves its current revisions and retries automatically. On central, run `konor diff` to preview a takeover, then `konor up --take-over --frozen` to perform it.",
+    help: "Central's data was restored or copied. The agent still serves its current revisions and retries automatically. On central, run `konor diff` to preview a takeover, then `konor up --take-over` to perform it.",
   },
   KONOR_LINK_SWARM_MISSING: {
     status: 500,

@@ -36,7 +36,7 @@ import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import type { Session } from '../session.ts'
 import { type JournalChecks, journalChecks } from './journal-checks.ts'
 import { copyFromNats, dataDirOf, printReport } from './journal.ts'
-import type { TakeOverFlags } from './up.ts'
+import { checkTakeOverFlags, FROZEN_HELP, NO_FROZEN_HELP, type TakeOverFlags } from './take-over-flags.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { invalidValue, usageError } from '../arguments.ts'
 import type { CheckOptions } from '../../journal/blob-references.ts'
@@ -113,20 +113,18 @@ function declareRestore(program: CliCommand): void {
     .argument('[file]', 'backup file, or - for standard input; omit it with --take-over to use existing data')
     .option('--data <dir>', 'data directory to create; it must be empty or not exist')
     .option('--take-over', 'end recovery mode, so that central accepts agents and writes at its next start')
-    .option(
-      '--frozen',
-      'with --take-over, freeze the cluster, so that nodes keep their values until konor thaw',
-    )
+    .option('--frozen', FROZEN_HELP)
+    .option('--no-frozen', NO_FROZEN_HELP)
     .example(
       'konor restore monday.backup --data NEW-DIR',
       'Inspect a backup. The active central can keep running',
     )
-    .example('konor restore monday.backup --data NEW-DIR --take-over --frozen', 'Replace a lost central')
+    .example('konor restore monday.backup --data NEW-DIR --take-over', 'Replace a lost central')
     .example('konor restore - --data NEW-DIR < monday.backup', 'Restore a stream from konor backup -')
     .next('konor up --data NEW-DIR.')
     .run(async (session, file: string | undefined, options: DataOptions & TakeOverFlags) => {
-      const { frozen = false } = options
-      if (frozen && options.takeOver !== true) throw usageError('--frozen needs --take-over')
+      const { frozen } = options
+      checkTakeOverFlags(options)
       const dataDir = dataDirOf(options)
       if (file !== undefined) await restoreInto(session, file, dataDir)
       else if (options.takeOver !== true) throw usageError('missing backup file: run konor restore FILE')
@@ -137,7 +135,7 @@ function declareRestore(program: CliCommand): void {
         )
       if (options.takeOver !== true)
         return session.io.note(
-          'konor up --data DIR starts central in read-only recovery mode. Run konor diff to preview a takeover, then konor up --take-over --frozen to perform it',
+          'konor up --data DIR starts central in read-only recovery mode. Run konor diff to preview a takeover, then konor up --take-over to perform it',
         )
       const { writeTakeOver } = await import('../../server/central/history/start-mode.ts')
       await writeTakeOver(dataDir, frozen)
@@ -145,9 +143,11 @@ function declareRestore(program: CliCommand): void {
         'central takes over the nodes at its next start. Stop every other central of this cluster, then run konor up --data DIR',
       )
       session.io.note(
-        frozen
-          ? 'the cluster starts frozen. Apply your current manifests, check konor diff, then run konor thaw'
-          : 'the takeover reverts every change since the backup. To prevent that, first run konor restore --take-over --frozen --data DIR',
+        frozen === false
+          ? 'the takeover reverts every change since the backup. To prevent that, first run konor restore --take-over --data DIR'
+          : frozen
+            ? 'the cluster starts frozen. Apply your current manifests, check konor diff, then run konor thaw'
+            : 'the cluster starts frozen, and thaws once every node has reported the restored values. Nodes with newer values keep them: check konor diff, apply those that must stay, then run konor thaw',
       )
     })
 }

@@ -26,16 +26,12 @@ import { declareSettings, type Settings } from '../settings/resolve-settings.ts'
 import { traceSettings } from '../settings/trace-settings.ts'
 import type { CliCommand, ProgramParts } from '../cli-command.ts'
 import { usageError, invalidValue } from '../arguments.ts'
+import { checkTakeOverFlags, FROZEN_HELP, NO_FROZEN_HELP, type TakeOverFlags } from './take-over-flags.ts'
 
 const DEFAULT_URL = 'http://127.0.0.1:7600'
 const NEXT = "next, in your service's directory: konor init NAME [FILE...]"
 const NEXT_IN_RECOVERY_MODE =
-  'central is in read-only recovery mode. next: run konor diff, then restart central once with --take-over --frozen'
-
-export interface TakeOverFlags {
-  readonly takeOver?: boolean
-  readonly frozen?: boolean
-}
+  'central is in read-only recovery mode. next: run konor diff, then restart central once with --take-over'
 
 /** The CLI finds a central on its default address, and the root key in the default data directory. */
 function nextSteps(central: RunningCentral, settings: Settings): string {
@@ -61,10 +57,8 @@ export function declareUp(program: CliCommand, { simulator }: ProgramParts): voi
       '--take-over',
       'take over the nodes after a restore or copy, or from another central. Pass this flag for one start only',
     )
-    .option(
-      '--frozen',
-      'with --take-over, freeze the cluster, so that nodes keep their values until konor thaw',
-    )
+    .option('--frozen', FROZEN_HELP)
+    .option('--no-frozen', NO_FROZEN_HELP)
     .example('konor up', 'Listen on loopback only')
     .example(
       'konor up --http 0.0.0.0:7600 --tls-cert c.pem --tls-key k.pem --link 0.0.0.0:7601 --gossip 0.0.0.0:7602 --advertise konor:7601',
@@ -75,8 +69,8 @@ export function declareUp(program: CliCommand, { simulator }: ProgramParts): voi
       'Run one central of a high availability cluster',
     )
     .next('konor init NAME [FILE...] for a first service, or konor apply -f FILE.')
-    .action(async ({ takeOver = false, frozen = false }: TakeOverFlags, command: Command) => {
-      if (frozen && !takeOver) throw usageError('--frozen needs --take-over')
+    .action(async ({ takeOver = false, frozen }: TakeOverFlags, command: Command) => {
+      checkTakeOverFlags({ takeOver, frozen })
       const reloads = new SignalledReloads()
       const session = await openSession(command)
       const settings = await sectionSettings(command, 'up')

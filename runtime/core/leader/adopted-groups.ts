@@ -1,7 +1,7 @@
 // After a takeover, a group can run a bundle that central adopted from its nodes. That bundle's source ConfigSets are
 // unknown, so every new revision starts from the restored data.
 
-import { CLUSTER } from '../../../actors/domain/addresses.ts'
+import { CLUSTER, nodeAddress } from '../../../actors/domain/addresses.ts'
 import { bundleDigests } from '../../../actors/domain/layering.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
@@ -13,6 +13,8 @@ import type { GroupExplanation } from '../planner/planning.ts'
 import { type Change, mayStillDeliver, names } from './job-scope.ts'
 import { lacksRevision } from './own-history.ts'
 import { freezeOf, groupNamed, groupsLayering } from './state-queries.ts'
+
+const NAMES_MAX = 5
 
 export function isAdopted(view: StateView, group: string): boolean {
   return groupNamed(view, group)?.committed?.adopted !== undefined
@@ -33,9 +35,53 @@ export function withholdsRestored(view: StateView, { name, committed, shown }: G
 }
 
 function isFrozenSinceTakeover(view: StateView): boolean {
-  const { frozen, claims = [], takenOverSeq = Infinity } = contextAt(view, CLUSTER) ?? {}
-  const claim = claims.find(({ seq }) => seq >= takenOverSeq)
-  return !!frozen && claim !== undefined && Math.floor(frozen.atMs) <= claim.wallMs
+  const frozen = freezeOf(view)
+  return !!frozen && (frozen.thaws !== undefined || Math.floor(frozen.atMs) <= takeoverMs(view))
+}
+
+/** Returns the wall-clock time of the last takeover, or `-Infinity`. */
+export function takeoverMs(view: StateView): number {
+  const { claims = [], takenOverSeq = Infinity } = contextAt(view, CLUSTER) ?? {}
+  return claims.find(({ seq }) => seq >= takenOverSeq)?.wallMs ?? -Infinity
+}
+
+/**
+ * Returns the nodes that an automatic thaw waits for, because they have not reported since the takeover. It omits those
+ * that are drained, and those that have been offline since before the backup.
+ */
+export function unreportedNodes(view: StateView): readonly string[] {
+  const startMs = takeoverMs(view)
+  const isExcused = (name: string): boolean => {
+    const record = view.get(nodeAddress(name))
+    if (record === undefined || isDone(record)) return true
+    return contextOf(record).sinceMs < startMs && name !== freezeOf(view)?.node
+  }
+  const nodes = view.list('sub').flatMap(record => {
+    if (isDone(record) || isInState(record, 'draining')) return []
+    const { group, node, offline, sinceMs } = contextOf(record)
+    const isAwaited = sinceMs < startMs && !!groupNamed(view, group)?.committed
+    return isAwaited && !(offline && isExcused(node)) ? node : []
+  })
+  return [...new Set(nodes)].sort()
+}
+
+/** Explains what an automatic freeze waits for, with the commands to run. Undefined without such a freeze. */
+export function takeoverFreezeText(view: StateView): string | undefined {
+  if (freezeOf(view)?.thaws !== 'automatically') return undefined
+  const groups = view
+    .list('group')
+    .flatMap(record => (isDone(record) ? [] : contextOf(record).name))
+    .filter(name => isAdopted(view, name) || keepsLostValues(view, name))
+  if (groups.length > 0)
+    return `the cluster is frozen since a takeover, because nodes run newer values than the restored data in: ${firstNames(groups)}. Run konor diff to see them, apply those that must stay, then run konor thaw`
+  const nodes = unreportedNodes(view)
+  if (nodes.length === 0) return 'the cluster is frozen since a takeover, and is about to thaw'
+  return `the cluster is frozen since a takeover, until these nodes report their values: ${firstNames(nodes)}. If they are gone, run konor node remove NODE, or konor thaw`
+}
+
+function firstNames(names: readonly string[]): string {
+  const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : ''
+  return `${names.slice(0, NAMES_MAX).join(', ')}${more}`
 }
 
 /** Whether a node has reported values that were committed after the backup. */

@@ -1,11 +1,12 @@
 // After a restart of central, every agent repeats its `hello` and its report. Most of them change nothing.
 
-import { kindOf } from '../../../actors/domain/address.ts'
+import { hasKind, kindOf } from '../../../actors/domain/address.ts'
 import { isSameData } from '../../../actors/domain/canonical/same-data.ts'
 import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
-import type { ActorRecord } from '../kernel/actor-record.ts'
+import { type ActorRecord, contextAt } from '../kernel/actor-record.ts'
 import type { Input, Reply } from '../kernel/input.ts'
 import type { Kernel } from '../kernel/kernel.ts'
+import { takeoverMs } from './adopted-groups.ts'
 
 /** The field of each kind that records only that a report arrived. */
 const RECEIPT_FIELDS: Readonly<Record<string, string>> = { node: 'reportSeq', sub: 'sinceMs' }
@@ -24,8 +25,12 @@ export function replyToRepeatedFact(kernel: Kernel, input: Input, wallMs: number
     foldVersion: FOLD_VERSION,
   })
   if (outputs.length > 0 || draft.hasEffectChanges) return undefined
-  for (const address of draft.changed())
+  for (const address of draft.changed()) {
     if (!isSameActor(state.get(address), draft.get(address))) return undefined
+    // The thaw after a takeover waits for the first report of each subscription.
+    if (hasKind(address, 'sub') && (contextAt(state, address)?.sinceMs ?? 0) < takeoverMs(state))
+      return undefined
+  }
   return reply
 }
 

@@ -236,7 +236,8 @@ async function claim(
   if (isStrict(leader.view) && access?.strict !== true)
     logger.warn({}, 'strict access is now disabled, because this central runs without --strict-access')
   const mode = access === undefined ? {} : { access: { ...access } }
-  const freeze = body.role === 'take-over' && arrival?.isFrozen === true && { frozen: true }
+  const thaws = body.role === 'take-over' ? arrival?.thaws : undefined
+  const freeze = thaws && { frozen: true, ...(thaws === 'automatically' && { isAutomatic: true }) }
   await leader.submit(() => ({ input: { route: 'claim', ...system, body: { ...body, ...mode, ...freeze } } }))
   await arrival?.recorded()
   const key = { id: ROOT_KEY_NAME, digest: apiKeyDigest(apiKey), scopes: ['admin'] }

@@ -70,7 +70,7 @@ export async function composeLeader(
   const { sink, postingFor } = analytics
   const leadership = await becomeLeader({ options, opened, checks, postingFor, closers, shared })
   const { leader, clusterId, member, boundMs } = leadership
-  const history = openHistory(options, leadership)
+  const history = openHistory(options, leadership, closers)
   const gossip =
     member && new ClusterGossip({ leader, member, secret: keys.tokenSecret, random, logger, sink })
   if (gossip !== undefined) closers.push(() => gossip.stop())

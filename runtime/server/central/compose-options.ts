@@ -101,8 +101,8 @@ export interface ComposeOptions extends SliceLimit {
 /** The start mode that the next claim must record. */
 export interface StartMode {
   readonly role: 'copied' | 'take-over' | undefined
-  /** Whether a takeover also freezes the cluster. */
-  readonly isFrozen?: boolean
+  /** How the freeze of a takeover ends. Undefined if the takeover does not freeze the cluster. */
+  readonly thaws?: 'automatically' | 'manually' | undefined
   /** Called once the claim is durable. `role` is undefined afterwards, also across restarts. */
   recorded(): Promise<void>
 }

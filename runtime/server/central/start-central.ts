@@ -74,8 +74,8 @@ export interface CentralOptions extends RestOptions, CheckSettings {
   readonly reloads?: Reloads
   /** Takes over the fleet, regardless of which history it currently follows. */
   readonly takeOver?: boolean
-  /** Freezes the cluster as part of the takeover. */
-  readonly frozen?: boolean
+  /** True freezes until a user thaws, and false not at all. By default, a takeover's freeze ends automatically. */
+  readonly frozen?: boolean | undefined
   readonly faults: Faults
   /** Called when this central loses leadership. The caller should then stop it. */
   onDeposed?(cause: unknown): void

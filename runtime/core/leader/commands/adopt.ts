@@ -3,7 +3,7 @@ import type { JobInput } from '../../../../actors/job/context.ts'
 import { CLUSTER, groupAddress } from '../../../../actors/domain/addresses.ts'
 import { send } from '../../../../actors/domain/instruction.ts'
 import type { Generation, Revision } from '../../../../actors/domain/revision.ts'
-import { contextOf } from '../../kernel/actor-record.ts'
+import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'
@@ -41,10 +41,16 @@ export const adoptCommand: CommandHandler<AdoptBody> = (view, input) => {
   const { timeline, revision, digest, sizeBytes } = signed
   const address = groupAddress(group)
   const shown = { timeline, revision }
+  const isLost = isFromLostHistory(view, group, signed)
+  // Central may have thawed without this node, because the backup knew it as offline.
+  const freeze =
+    isLost && contextAt(view, CLUSTER)?.keepsRunningValues === true
+      ? [send(CLUSTER, { type: 'FREEZE', by: input.by, isAutomatic: true, node })]
+      : []
   // Record the generation even if it matches the restored content. A node that connects later may hold a revision that
   // it rolled back.
-  if (job === undefined || !isFromLostHistory(view, group, signed))
-    return { reply: false, instructions: [send(address, { type: 'SHOWN', shown, highest: 0 })] }
+  if (job === undefined || !isLost)
+    return { reply: false, instructions: [...freeze, send(address, { type: 'SHOWN', shown, highest: 0 })] }
   const adopted = { ...shown, instead: committed.adopted?.instead ?? bundleFor(committed).digest }
   const { sets, pins, layering } = committed
   const to = { revision, digest, sizeBytes, sets, pins, ...(layering && { layering }), adopted }
@@ -52,6 +58,7 @@ export const adoptCommand: CommandHandler<AdoptBody> = (view, input) => {
     audit: { action: 'group.adopt', resource: address, detail: { job: job.id, node, revision, digest } },
     reply: true,
     instructions: [
+      ...freeze,
       send(address, { type: 'SHOWN', shown, highest }),
       send(address, { type: 'ROLLBACK', job: '', to, outcome: 'rolled-back' }),
       ...acceptJob(view, job),

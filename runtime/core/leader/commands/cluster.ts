@@ -34,6 +34,8 @@ export interface ClaimBody extends AccessField {
   readonly role?: ClaimRole
   /** Freezes the cluster in the record of a takeover, so that no failover can separate the two. */
   readonly frozen?: true
+  /** With `frozen`: central ends that freeze automatically. */
+  readonly isAutomatic?: true
   readonly timeline?: number
   readonly epoch?: number
 }
@@ -62,10 +64,12 @@ export const claimCommand: CommandHandler<ClaimBody> = (view, input, _, { timeli
   if (foldVersion < SINCE.freezeStopsDeadlines) return { instructions: [claimed] }
   const instructions = [claimed, send(CLUSTER, { type: 'CLAIMED' })]
   if (foldVersion < SINCE.takeOver) return { instructions }
-  const { role, frozen } = input.body
+  const { role, frozen, isAutomatic } = input.body
   const mode = accessModeField(input, foldVersion)
-  instructions.push(send(CLUSTER, { type: 'BEGAN', ...(role === undefined ? {} : { role }), ...mode }))
-  if (frozen) instructions.push(send(CLUSTER, { type: 'FREEZE', by: input.by }))
+  const keeps = isAutomatic && { keepsRunningValues: isAutomatic }
+  instructions.push(send(CLUSTER, { type: 'BEGAN', ...(role && { role }), ...mode, ...keeps }))
+  if (frozen)
+    instructions.push(send(CLUSTER, { type: 'FREEZE', by: input.by, ...(isAutomatic && { isAutomatic }) }))
   const isChanged =
     view.get(CLUSTER) !== undefined && digestOf(mode.access ?? OPEN) !== digestOf(accessOf(view) ?? OPEN)
   const changed = isChanged ? { ...mode.access } : {}
@@ -145,8 +149,32 @@ export const thawCommand: CommandHandler<object> = (view, input, at, position) =
   const result = baseThawCommand(view, input, at, position)
   const sinceMs = freezeOf(view)?.sinceMs
   if (sinceMs === undefined || 'refuse' in result) return result
-  const postpone = { do: 'postpone', prefix: `${POLICY_RUN}/`, sinceMs } as const
-  return { ...result, instructions: [postpone, ...result.instructions] }
+  return { ...result, instructions: [postponePolicies(sinceMs), ...result.instructions] }
+}
+
+/**
+ * Ends an automatic freeze. It does nothing if a record has followed the leader's comparison, because that record may
+ * have adopted newer values.
+ */
+export const endTakeoverFreezeCommand: CommandHandler<{ readonly comparedSeq: number }> = (
+  view,
+  input,
+  at,
+) => {
+  if (at.seq !== input.body.comparedSeq + 1) return { instructions: [] }
+  const { thaws, sinceMs } = freezeOf(view) ?? {}
+  if (thaws !== 'automatically' || sinceMs === undefined) return { instructions: [] }
+  return {
+    audit: { action: 'cluster.thaw', resource: CLUSTER, detail: {} },
+    instructions: [
+      postponePolicies(sinceMs),
+      send(CLUSTER, { type: 'THAW', by: input.by, isAutomatic: true }),
+    ],
+  }
+}
+
+function postponePolicies(sinceMs: number) {
+  return { do: 'postpone', prefix: `${POLICY_RUN}/`, sinceMs } as const
 }
 
 export interface TimerBody extends TimerDueBody {

@@ -30,6 +30,7 @@ import {
   freezeCommand,
   handOverCommand,
   thawCommand,
+  endTakeoverFreezeCommand,
   timerCommand,
 } from './cluster.ts'
 import { deleteGroupCommand, deletePolicyCommand } from './deletions.ts'
@@ -86,6 +87,7 @@ const COMMANDS = {
   'steer-app': { scope: 'admin', authorize: checkNode, apply: controlAppCommand },
   'test-alerts': { scope: 'admin', authorize: operatorsOnly, apply: testAlertsCommand },
   thaw: { scope: 'admin', authorize: checkEveryGroup, apply: thawCommand, isControl: true },
+  'end-takeover-freeze': { scope: 'system', apply: endTakeoverFreezeCommand },
   'undrain-node': { scope: 'admin', authorize: checkNode, apply: undrainNodeCommand },
 
   hello: { scope: 'node', apply: helloCommand },

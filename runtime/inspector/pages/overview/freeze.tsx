@@ -26,7 +26,7 @@ export function Thaw() {
       object={object}
       disabledReason={usePermissionBlocker('cluster/main')}
       command="konor thaw"
-      effect="Frozen rollouts continue, and queued rollouts start."
+      effect="Frozen rollouts continue, and queued rollouts start. After a takeover, that reverts the running values that konor diff shows."
       act={() => send('POST', '/thaw')}
     />
   )

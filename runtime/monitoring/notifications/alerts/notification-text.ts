@@ -117,6 +117,10 @@ const KINDS: Readonly<Record<string, KindText>> = {
     title: 'nodes are offline',
     advice: 'Check the machines and their agents. If a node is permanently gone, run konor node remove NODE.',
   },
+  'frozen-takeover': {
+    title: 'cluster is still frozen after a takeover',
+    advice: 'Run konor doctor to see what the thaw waits for now.',
+  },
   'old-backup': { title: 'backup is overdue' },
   'other-versions': { title: 'agent versions differ from central', advice: 'Upgrade the agents.' },
   'overdue-rotation': { title: 'value is overdue for rotation', advice: 'Set a new value.' },

@@ -120,7 +120,7 @@ export class Adoption {
     if (isAdopted === true)
       logger.warn(
         { group, node, revision: signed.revision, job: request.id },
-        "nodes run a revision that the restored data lacks; rolling out the restored content with the group's policy",
+        "nodes run a revision that the restored data lacks; unless the cluster is frozen, the restored content rolls out with the group's policy. To compare them, run konor diff",
       )
   }
 }

@@ -4,7 +4,7 @@ import { encodeCanonical } from '../../../../actors/domain/canonical/encode-cano
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { CLAIMS_KEPT_MAX, containsMark } from '../../../../actors/domain/history.ts'
 import { ADMIN, declare, NODE, ROOT, SYSTEM, TestCore } from '../../../core/leader/core.test.kit.ts'
-import { withholdsRestored } from '../../../core/leader/adopted-groups.ts'
+import { takeoverFreezeText, withholdsRestored } from '../../../core/leader/adopted-groups.ts'
 import { createCommittedSigner } from '../../../network/links/committed-proof.ts'
 import type { AgentHello } from '../../../network/links/protocol.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
@@ -12,6 +12,8 @@ import { silentLogger } from '../../../lib/ports/logger.ts'
 import { keyPairOf } from '../link-host/link-host.test.kit.ts'
 import type { SurveyResult } from '../link-host/revision-survey.ts'
 import { Adoption } from './adoption.ts'
+import { freezeOf } from '../../../core/leader/state-queries.ts'
+import { AutomaticThaw, TAKEOVER_ALERT_MS, THAW_CHECK_MS } from './automatic-thaw.ts'
 import { fleetDiff, thawReverts } from './fleet-survey.ts'
 import { claimsOf, historyField, containsAgentHistory } from '../../../core/leader/own-history.ts'
 import { OTHER_CENTRAL_ALERT_MS, SplitBrainDetector } from './split-brain.ts'
@@ -147,6 +149,113 @@ test('a thaw omits an unreadable bundle that it does not change', async t => {
   await core.quiet()
   t.deepEqual(await reverts(), [])
   await core.stop()
+})
+
+/** A default takeover. `before` prepares the data of the backup. */
+async function withAutomaticThaw(before: (core: TestCore) => Promise<unknown> = async () => {}) {
+  const { core, comes: connect } = await takenOver()
+  const { leader, clock } = core
+  await before(core)
+  clock.advanceBy(1_000)
+  await core.submit(SYSTEM, 'claim', { role: 'take-over', frozen: true, isAutomatic: true })
+  const thaw = new AutomaticThaw({ leader, clock, logger: silentLogger })
+  const report = (...nodes: string[]) =>
+    core.applied('web', core.group('web').committed?.revision ?? 0, ...nodes)
+  const isFrozen = async (): Promise<boolean> => {
+    for (const _ of [1, 2, 3]) {
+      await core.quiet()
+      clock.advanceBy(THAW_CHECK_MS)
+      await thawReverts(leader)
+    }
+    await core.quiet()
+    return freezeOf(leader.view) !== null
+  }
+  const stop = () => {
+    thaw.stop()
+    return core.stop()
+  }
+  return { core, connect, thaw, report, isFrozen, stop }
+}
+
+test('a takeover thaws when the last node has reported or is removed, and names it until then', async t => {
+  const { core, thaw, report, isFrozen, stop } = await withAutomaticThaw()
+  await report('n1')
+  await core.liveness('offline', 'n2')
+  t.true(await isFrozen())
+  t.deepEqual(thaw.evaluate(), [])
+  core.clock.advanceBy(TAKEOVER_ALERT_MS)
+  t.regex(thaw.evaluate()[0]?.summary ?? '', /values: n2, n3\. .*konor thaw/)
+  await report('n3')
+  t.true(await isFrozen())
+  await core.submit(ADMIN, 'remove-node', { node: 'n2' })
+  t.false(await isFrozen())
+  t.deepEqual(thaw.evaluate(), [])
+  await stop()
+})
+
+test('a takeover stays frozen until the manifests have the newer values of the nodes', async t => {
+  const { core, connect, report, isFrozen, stop } = await withAutomaticThaw()
+  await connect('n1', 9)
+  await report('n1', 'n2', 'n3')
+  t.true(await isFrozen())
+  t.regex(takeoverFreezeText(core.leader.view) ?? '', /newer values .*: web\. Run konor diff/)
+  await core.apply(manifest('/a', { lost: 9 }))
+  t.false(await isFrozen())
+  await stop()
+})
+
+for (const when of ['before the backup', 'after the takeover'])
+  test(`a freeze that a user set ${when} does not end automatically`, async t => {
+    const freeze = (core: TestCore) => core.submit(ADMIN, 'freeze', {})
+    const { core, report, isFrozen, stop } = await withAutomaticThaw(
+      when === 'before the backup' ? freeze : undefined,
+    )
+    if (when === 'after the takeover') await freeze(core)
+    await report('n1', 'n2', 'n3')
+    t.true(await isFrozen())
+    await stop()
+  })
+
+for (const hasDecided of [false, true])
+  test(`a late node with newer values freezes again, unless a user has thawed (${hasDecided})`, async t => {
+    const { core, connect, report, isFrozen, stop } = await withAutomaticThaw(async backup => {
+      await backup.liveness('offline', 'n3')
+    })
+    if (hasDecided) await core.submit(ADMIN, 'thaw', {})
+    await report('n1', 'n2')
+    t.false(await isFrozen(), 'a node that was offline in the backup delays nothing')
+    await connect('n3', 9)
+    await report('n1', 'n2', 'n3')
+    t.is(await isFrozen(), !hasDecided)
+    t.is(core.group('web').candidate === null, !hasDecided)
+    await stop()
+  })
+
+test("a node's first report after a takeover needs a record, even if nothing has changed", async t => {
+  const report = (core: TestCore): Promise<void> => {
+    const revision = core.group('web').committed?.revision ?? 0
+    return core.reportFact('n1', 'web', { revision, phase: 'applied' }, revision)
+  }
+  const { core, stop } = await withAutomaticThaw(report)
+  const submitFact = core.leader.submitFact.bind(core.leader)
+  const needsRecord: boolean[] = []
+  core.leader.submitFact = input => {
+    needsRecord.push(core.leader.answerIfRepeated?.(input) === undefined)
+    return submitFact(input)
+  }
+  await report(core)
+  await report(core)
+  t.deepEqual(needsRecord, [true, false])
+  await stop()
+})
+
+test('a thaw that was decided before another record does nothing', async t => {
+  const { core, connect, stop } = await withAutomaticThaw()
+  const comparedSeq = core.leader.position.seq
+  await connect('n1', 9)
+  await core.submit(SYSTEM, 'end-takeover-freeze', { comparedSeq })
+  t.not(freezeOf(core.leader.view), null)
+  await stop()
 })
 
 /** After a frozen takeover, the nodes run `limit: 0` in a revision that central has not adopted, as with overrides. */

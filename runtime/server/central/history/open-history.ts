@@ -4,19 +4,20 @@ import type { Condition } from '../../../monitoring/health/watch-conditions.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import { systemInput } from '../../../core/leader/input-of.ts'
 import type { Kernel } from '../../../core/kernel/kernel.ts'
-import type { ComposeOptions } from '../compose-options.ts'
+import type { Closers, ComposeOptions } from '../compose-options.ts'
 import { followerControl } from '../follower-control.ts'
 import type { HistoryGuard } from '../link-host/revision-survey.ts'
 import type { Leadership } from '../become-leader.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
 import { Adoption } from './adoption.ts'
+import { AutomaticThaw } from './automatic-thaw.ts'
 import { fleetDiff, FleetSurvey, thawReverts } from './fleet-survey.ts'
 import { leaderLinkGuard } from './leader-link-guard.ts'
 import { recoveryModeMessage } from '../../../core/leader/own-history.ts'
 import { SplitBrainDetector } from './split-brain.ts'
 import type { Input } from '../../../core/kernel/input.ts'
 
-const NEXT = 'Preview a takeover with konor diff, then perform it with konor up --take-over --frozen'
+const NEXT = 'Preview a takeover with konor diff, then perform it with konor up --take-over'
 
 /** How a leader relates to other histories of its cluster. */
 export interface OpenHistory {
@@ -30,6 +31,7 @@ export interface OpenHistory {
 export function openHistory(
   options: ComposeOptions,
   { leader, clusterId, hasTakenOver }: Leadership,
+  closers: Closers,
 ): OpenHistory {
   const { keys, clock, random, logger } = options
   const signer = { clusterId, publicKey: keys.keyPair.publicKey }
@@ -43,9 +45,11 @@ export function openHistory(
     })
     const adoption = new Adoption({ ...signer, leader, clock, random, logger })
     const guard = leaderLinkGuard({ leader, clock, hasTakenOver, adoption, seconds })
+    const thaw = new AutomaticThaw({ leader, clock, logger })
+    closers.push(() => thaw.stop())
     return {
       guard,
-      conditions: [seconds],
+      conditions: [seconds, thaw],
       reads: { fleetDiff: () => fleetDiff(leader), thawReverts: () => thawReverts(leader) },
     }
   }

@@ -8,17 +8,22 @@ import { writeSecret } from '../keys/secret-file.ts'
 
 /** A marker file that makes the next start on a data directory take over. */
 const TAKE_OVER_FILE = 'take-over'
-/** The last line of that file, if the takeover also freezes the cluster. */
-const FROZEN_LINE = 'frozen\n'
+/** The last line of that file, for an explicit `--frozen` or `--no-frozen`. */
+const [FROZEN_LINE, OPEN_LINE] = ['frozen\n', 'open\n']
 
-export function writeTakeOver(dataDir: string, isFrozen: boolean): Promise<void> {
+/** @param frozen Undefined for the default, a freeze that ends automatically. */
+export function writeTakeOver(dataDir: string, frozen: boolean | undefined): Promise<void> {
+  const line = frozen === undefined ? '' : frozen ? FROZEN_LINE : OPEN_LINE
   return writeSecret(
     dataDir,
     TAKE_OVER_FILE,
-    Buffer.from(
-      `At its next start, central takes over the nodes and removes this file.\n${isFrozen ? FROZEN_LINE : ''}`,
-    ),
+    Buffer.from(`At its next start, central takes over the nodes and removes this file.\n${line}`),
   )
+}
+
+function frozenIn(takeOverFile: string): boolean | undefined {
+  const text = readFileSync(takeOverFile, 'utf8')
+  return text.endsWith(OPEN_LINE) ? false : text.endsWith(FROZEN_LINE) || undefined
 }
 
 /**
@@ -30,16 +35,17 @@ export function readStartMode(
   {
     dataDir,
     takeOver = false,
-    frozen = false,
-  }: { readonly dataDir: string; readonly takeOver?: boolean; readonly frozen?: boolean },
+    frozen,
+  }: { readonly dataDir: string; readonly takeOver?: boolean; readonly frozen?: boolean | undefined },
   shared?: { readonly isFreshCopy: boolean },
 ): StartMode {
   const [takeOverFile, copied] = [join(dataDir, TAKE_OVER_FILE), journalPaths(dataDir).copied]
   const isMarked = existsSync(takeOverFile)
   let isTakingOver = takeOver || isMarked
   let isCopied = shared === undefined && existsSync(copied)
+  const isFrozen = frozen ?? (isMarked ? frozenIn(takeOverFile) : undefined)
   return {
-    isFrozen: frozen || (isMarked && readFileSync(takeOverFile, 'utf8').endsWith(FROZEN_LINE)),
+    thaws: isFrozen === undefined ? 'automatically' : isFrozen ? 'manually' : undefined,
     get role() {
       if (isTakingOver) return 'take-over'
       return (shared?.isFreshCopy ?? isCopied) ? 'copied' : undefined

@@ -7,6 +7,7 @@ import { declaredDocuments, isStrict } from '../../../core/governance/access.ts'
 import { isRootKey } from '../../../core/governance/user.ts'
 import { contextOf, isInState, liveContexts } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { takeoverFreezeText } from '../../../core/leader/adopted-groups.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { formatNames } from '../../../lib/text/format-names.ts'
 import { type GroupFilter, matchesGroup } from '../../../monitoring/notifications/alerts/group-filter.ts'
@@ -151,7 +152,11 @@ export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
   },
 
   frozen: ({ view }) =>
-    freezeOf(view) !== null && warn('the cluster is frozen, so ordinary changes wait', 'konor thaw'),
+    freezeOf(view) !== null &&
+    warn(
+      takeoverFreezeText(view) ?? 'the cluster is frozen, so ordinary changes wait',
+      freezeOf(view)?.thaws === undefined ? 'konor thaw' : 'konor diff # then konor thaw',
+    ),
 
   'take-over': ({ isTakeover, isInPod }) =>
     isTakeover &&

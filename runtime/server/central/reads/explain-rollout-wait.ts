@@ -124,6 +124,8 @@ function freezeText(view: StateView): string | undefined {
   const freeze = freezeOf(view)
   if (freeze === null) return undefined
   const since = isoTime(freeze.atMs).slice(0, 16).replace('T', ' ')
+  if (freeze.thaws === 'automatically')
+    return `frozen since ${since} UTC by a takeover, until every node has reported the restored values (to continue, check konor diff, then run konor thaw)`
   return `frozen since ${since} UTC by ${freeze.by} (to continue, run konor thaw)`
 }
 
