@@ -220,8 +220,7 @@ class MachineReader {
       this.#add(at, `expected the name of a ${what}, or \`{ type, params }\``)
       return undefined
     }
-    const known = Object.keys(meanings).filter(one => one === name || !meanings[one]?.isDeprecated)
-    this.#name(at, what, name, known)
+    this.#name(at, what, name, Object.keys(meanings))
     const params = isFields(ref) && isFields(ref['params']) ? ref['params'] : {}
     const missing = paramsOf(name).filter(parameter => !Object.hasOwn(params, parameter))
     if (missing.length > 0) this.#add(at, `expected params of ${name}: ${missing.join(', ')}`)

@@ -5,12 +5,12 @@ import type { policyIntents } from './intents.ts'
 export interface Description {
   readonly means: string
   readonly params?: Readonly<Record<string, string>>
-  /** An old name. It is accepted, but neither documented nor suggested. */
-  readonly isDeprecated?: true
 }
 
 /** Used by the policy docs, editor schemas and `checkMachine`. */
-export const GUARD_DESCRIPTIONS: Readonly<Record<keyof typeof policyGuards, Description>> = {
+export const GUARD_DESCRIPTIONS: Readonly<
+  Record<Exclude<keyof typeof policyGuards, 'heard-news'>, Description>
+> = {
   'every-node-staged': {
     means: 'every node, including offline nodes, has staged the candidate, and none rejected it',
   },
@@ -50,7 +50,6 @@ export const GUARD_DESCRIPTIONS: Readonly<Record<keyof typeof policyGuards, Desc
     means:
       'a node has staged, applied or rejected the candidate since the last `mark-progress`. A reconnect does not count',
   },
-  'heard-news': { means: 'the old name of `made-progress`', isDeprecated: true },
   'requests-unclear': { means: 'the last `check-requests` found failures that more time will not explain' },
   'requests-suspect': { means: 'the requests may have got worse since the last `check-requests`' },
   'verdict-is': {
@@ -74,7 +73,7 @@ export const GUARD_DESCRIPTIONS: Readonly<Record<keyof typeof policyGuards, Desc
 }
 
 export const ACTION_DESCRIPTIONS: Readonly<
-  Record<keyof typeof policyIntents | 'forget' | 'mark-progress' | 'listen' | 'observe', Description>
+  Record<keyof typeof policyIntents | 'forget' | 'mark-progress' | 'observe', Description>
 > = {
   offer: {
     means: 'adds nodes to those that may receive the candidate',
@@ -88,7 +87,6 @@ export const ACTION_DESCRIPTIONS: Readonly<
   'check-wave': { means: 'runs the health checks on the measurements of the last `bake` only' },
   'check-requests': { means: 'judges the failed requests of the wave. It needs the option `watchRequests`' },
   'mark-progress': { means: 'records the current progress of the nodes for `made-progress`' },
-  listen: { means: 'the old name of `mark-progress`', isDeprecated: true },
   forget: {
     means: 'clears the last verdict, calendar result and `mark-progress`, for example before a new wave',
   },

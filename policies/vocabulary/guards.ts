@@ -72,7 +72,7 @@ export const policyGuards = {
   'empty-wave': ({ reach, gate }: PolicyContext) => reach === 'empty' && gate === undefined,
   /** Nodes have made progress since the last `mark-progress`. */
   'made-progress': madeProgress,
-  /** @deprecated Use `made-progress`. */
+  /** Only stored statecharts have this name. */
   'heard-news': madeProgress,
   /** The last `check` returned this verdict. */
   'verdict-is': ({ verdict }: PolicyContext, _: unknown, { is }: { readonly is: ChecksVerdict }) =>

@@ -32,7 +32,7 @@ test("a group's earlier revision does not satisfy a wait for its newest change",
       ...settled,
       committed: at(3, 1),
       held: [held],
-      wentBack: { job: 'j2', outcome: 'rolled-back', revision: 2 },
+      rolledBack: { job: 'j2', outcome: 'rolled-back', revision: 2 },
     },
   }
   const statesFor = (wanted: string) => {

@@ -88,12 +88,12 @@ function isSteady(group: GroupView): boolean {
 
 /** Evaluates the newest change. What the group ran before it does not count. */
 function evaluateNewestChange(group: GroupView, holds: (group: GroupView) => boolean): ConditionState {
-  if (group.wentBack !== undefined) return 'never'
+  if (group.rolledBack !== undefined) return 'never'
   return toConditionState(group.candidate === undefined && queuedJob(group) === undefined && holds(group))
 }
 
 /** A rollback has its own revision number, which must not satisfy a wait for the revision that it rolled back. */
-function hasCommitted({ committed, wentBack: rolledBack }: GroupView, wanted: number): ConditionState {
+function hasCommitted({ committed, rolledBack }: GroupView, wanted: number): ConditionState {
   const content = committed?.restores ?? committed?.revision ?? 0
   const isUndone = rolledBack?.revision !== undefined && wanted > content && wanted <= rolledBack.revision
   return isUndone ? 'never' : toConditionState((committed?.revision ?? 0) >= wanted)

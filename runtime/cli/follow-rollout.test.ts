@@ -146,8 +146,8 @@ test('reports a rolled-back change even though the rollback was committed as a n
 test('waits for a queued change, and reports a rollback that finished between polls', async t => {
   const held = { path: '/teams/payments', pinned: 1, head: 2 }
   const coming = { ...steady, held: [{ ...held, job: 'j2' }] }
-  const wentBack = { job: 'j2', outcome: 'rolled-back', revision: 2, reason: 'rejected: n1: no' } as const
-  const { notes, follow } = setUp(coming, { ...steady, held: [held], wentBack })
+  const rolledBack = { job: 'j2', outcome: 'rolled-back', revision: 2, reason: 'rejected: n1: no' } as const
+  const { notes, follow } = setUp(coming, { ...steady, held: [held], rolledBack })
   await t.throwsAsync(follow(60_000), {
     code: 'KONOR_CLI_ROLLOUT_FAILED',
     message: 'payments: the latest change (revision 2) was rolled back: rejected: n1: no',
@@ -157,7 +157,10 @@ test('waits for a queued change, and reports a rollback that finished between po
 
 async function helpFor(reason: string): Promise<string> {
   const why = { reason, ...causeField(parseCause(reason)) }
-  const { follow } = setUp({ ...steady, wentBack: { job: 'j', outcome: 'rolled-back', revision: 2, ...why } })
+  const { follow } = setUp({
+    ...steady,
+    rolledBack: { job: 'j', outcome: 'rolled-back', revision: 2, ...why },
+  })
   return (await follow(60_000).catch((error: KonorError) => error.help)) ?? ''
 }
 
@@ -191,7 +194,7 @@ test('offline nodes without the committed revision are named, and fail nothing',
 
 test('the status gives the evidence of the last change, while its job is retained', async t => {
   const evidenceAfter = async (job: string): Promise<readonly string[]> => {
-    const { notes, follow } = setUp({ ...steady, wentBack: { job, outcome: 'rolled-back' } })
+    const { notes, follow } = setUp({ ...steady, rolledBack: { job, outcome: 'rolled-back' } })
     await t.throwsAsync(follow(1_000), { code: 'KONOR_CLI_ROLLOUT_FAILED' })
     return notes.filter(line => line.includes('evidence'))
   }

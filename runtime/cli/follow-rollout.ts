@@ -61,13 +61,13 @@ export async function followRollout(
   if (hintOf(group) !== '') io.note(hintOf(group))
   const hold = statusOf(group, 'held')
   const remedies = [commandOf(name, hold, 'retry'), discardCommand(group)].filter(Boolean)
-  const fix = hold?.holdsOutputs === true || isTimeout(group.wentBack?.cause) ? '' : 'set a new value, or '
+  const fix = hold?.holdsOutputs === true || isTimeout(group.rolledBack?.cause) ? '' : 'set a new value, or '
   if (remedies.length > 0) io.note(`${fix}run${remedies.length > 1 ? ' one of' : ''}: ${remedies.join(', ')}`)
   const isFollowed = (follow || watch) && rolled !== undefined
   const undone = isFollowed ? await undoneRevision(client, route, group, rolled) : undefined
-  const { wentBack, failure } = group
+  const { rolledBack, failure } = group
   if (failure !== undefined) {
-    if (wentBack !== undefined) io.note(`${name}: ${rolledBackText(wentBack)}`)
+    if (rolledBack !== undefined) io.note(`${name}: ${rolledBackText(rolledBack)}`)
     const state = group.state === 'degraded' ? 'degraded' : 'failing'
     const help = `Run \`konor describe group ${name}\` to see the processes.`
     const advice =
@@ -80,13 +80,13 @@ export async function followRollout(
   }
   if (undone !== undefined) throw failed(group, `revision ${rolled} was not committed`, undone)
   if (group.state === 'degraded') throw failed(group, 'the group is degraded', group)
-  if (wentBack !== undefined) throw failed(group, rolledBackText(wentBack), causeField(wentBack.cause))
+  if (rolledBack !== undefined) throw failed(group, rolledBackText(rolledBack), causeField(rolledBack.cause))
 }
 
 /** Gives the evidence of the open rollout, or else of the last change. Its job may be expired or hidden. */
 async function evidenceLines(client: Pick<Client, 'get'>, group: GroupView): Promise<readonly string[]> {
-  const { name, rollout, wentBack, committed } = group
-  const id = rollout?.job ?? wentBack?.job ?? committed?.job
+  const { name, rollout, rolledBack, committed } = group
+  const id = rollout?.job ?? rolledBack?.job ?? committed?.job
   const ofJob = async (): Promise<RolloutEvidence | undefined> => {
     try {
       const job = id ? await client.get<JobView>(jobRoute(id)) : undefined
@@ -217,8 +217,8 @@ function waitText(group: string, status: GroupStatus): string {
 }
 
 /** Whether the latest change ended before it reached the group. */
-function isStopped({ after, wentBack }: GroupView): boolean {
-  return after !== undefined && wentBack?.outcome === 'aborted' && wentBack.revision === undefined
+function isStopped({ after, rolledBack }: GroupView): boolean {
+  return after !== undefined && rolledBack?.outcome === 'aborted' && rolledBack.revision === undefined
 }
 
 function isInProgress({ state }: GroupView): boolean {

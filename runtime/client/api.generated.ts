@@ -74,10 +74,8 @@ export interface App {
     readonly name: string
     readonly health: string
   }>
-  /** Use `lastSeenAt`. */
-  readonly heardAt: string
   /** ISO 8601, UTC */
-  readonly lastSeenAt?: string
+  readonly lastSeenAt: string
 }
 
 export interface Audit {
@@ -342,16 +340,10 @@ export interface Deployment {
   readonly seenAt?: string
   /** when the last drift check finished */
   readonly driftCheckedAt?: string
-  /** Use `driftCheckedAt`. */
-  readonly lookedAt?: string
   /** when the next drift check is due. Omitted if none is scheduled */
   readonly nextDriftCheckAt?: string
-  /** Use `nextDriftCheckAt`. */
-  readonly nextLookAt?: string
   /** since when drift checks have failed, and why */
   readonly driftCheckError?: string
-  /** Use `driftCheckError`. */
-  readonly unlooked?: string
 }
 
 export interface Deployments {
@@ -737,8 +729,6 @@ export interface GroupNode {
     readonly since: string
     /** why the process rejected the revision or is unhealthy, or its last output before it exited */
     readonly message?: string
-    /** Use `message`. */
-    readonly said?: string
     readonly cause?: Cause
     /** true until the process has run the candidate for the full bake time */
     readonly baking?: boolean
@@ -1155,8 +1145,6 @@ export interface Node {
     readonly since: string
     /** why the process rejected the revision or is unhealthy, or its last output before it exited */
     readonly message?: string
-    /** Use `message`. */
-    readonly said?: string
     readonly cause?: Cause
     /** true until the process has run the candidate for the full bake time */
     readonly baking?: boolean
@@ -1259,8 +1247,6 @@ export interface Offer {
   readonly urgentOutputs?: ReadonlyArray<string>
   /** the interval between drift checks, such as 6h, or never (default: 1d) */
   readonly driftCheckInterval?: string
-  /** Use `driftCheckInterval`. */
-  readonly lookEvery?: string
   readonly upgrade?: {
     /** the gradual Policy that rolls out each new version to the deployments */
     readonly policy: string
@@ -1821,8 +1807,6 @@ export interface Source {
     readonly changedAt?: string
     /** when this central last polled the source */
     readonly polledAt?: string
-    /** Use `polledAt`. */
-    readonly lookedAt?: string
     /** why the last poll failed */
     readonly failure?: string
   }
@@ -2081,16 +2065,10 @@ export interface NodeHealth {
   readonly alerts: ReadonlyArray<Alert>
   /** ISO 8601, UTC */
   readonly lastSeenAt?: string
-  /** Use `lastSeenAt`. */
-  readonly heardAt?: string
   /** ISO 8601, UTC */
   readonly lastSeenByGossipAt?: string
-  /** Use `lastSeenByGossipAt`. */
-  readonly heardByGossipAt?: string
   /** ISO 8601, UTC */
   readonly lastSeenByLinkAt?: string
-  /** Use `lastSeenByLinkAt`. */
-  readonly heardByLinkAt?: string
   /** the median round-trip time to peers, measured by the node */
   readonly roundTripMs?: number
   readonly centralRoundTripMs?: number
@@ -2136,16 +2114,10 @@ export interface Vitals {
   }
   /** ISO 8601, UTC */
   readonly lastSeenAt?: string
-  /** Use `lastSeenAt`. */
-  readonly heardAt?: string
   /** ISO 8601, UTC */
   readonly lastSeenByGossipAt?: string
-  /** Use `lastSeenByGossipAt`. */
-  readonly heardByGossipAt?: string
   /** ISO 8601, UTC */
   readonly lastSeenByLinkAt?: string
-  /** Use `lastSeenByLinkAt`. */
-  readonly heardByLinkAt?: string
   /** the median round-trip time to peers, measured by the node */
   readonly roundTripMs?: number
   readonly centralRoundTripMs?: number
@@ -2783,127 +2755,13 @@ export interface GetGroupsNameRevisionsRevisionTimelineAnswer {
   }
 }
 
-export interface GetGroupsNameRevisionsRevisionCourseAnswer {
-  readonly group: string
-  readonly revision: number
-  readonly waves: ReadonlyArray<{
-    readonly target: string
-    /** the number of nodes that this wave adds */
-    readonly nodes: number
-    readonly counts: ReadonlyArray<{
-      /** ISO 8601, UTC */
-      readonly at: string
-      readonly nodes: { readonly [key: string]: number }
-    }>
-    /** the timeline of each node in a small wave, or of a sample in a large wave, problem nodes first */
-    readonly ways: ReadonlyArray<{
-      readonly node: string
-      readonly steps: ReadonlyArray<{
-        /** ISO 8601, UTC */
-        readonly at: string
-        /** `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it */
-        readonly is: "refused" | "gone" | "offline" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
-        readonly reason?: string
-      }>
-    }>
-    readonly troubled: number
-    /** omitted until the wave starts */
-    readonly offeredAt?: string
-  }>
-  readonly phases: ReadonlyArray<{
-    /** ISO 8601, UTC */
-    readonly at: string
-    readonly seq: number
-    readonly state: string
-    readonly waitsFor?: "person" | "bake"
-    /** ISO 8601, UTC */
-    readonly until?: string
-  }>
-  readonly checks: ReadonlyArray<{
-    /** ISO 8601, UTC */
-    readonly at: string
-    readonly seq: number
-    readonly verdict: string
-    readonly findings: ReadonlyArray<string>
-    /** true if the verdict is `passed` only because there was no health check, or too few requests to judge */
-    readonly isUnjudged?: boolean
-  }>
-  readonly decisions: ReadonlyArray<{
-    /** ISO 8601, UTC */
-    readonly at: string
-    readonly seq: number
-    readonly action: string
-    /** a caller, or `policy/NAME` */
-    readonly by?: string
-    readonly detail?: string
-  }>
-  /** why the timeline is missing or incomplete */
-  readonly unknown?: string
-  /** describes refusals that did not stop the change. Omitted if the caller may not read reasons */
-  readonly refusals?: string
-  /** describes slow answers that did not stop the change. Omitted like `refusals` */
-  readonly slowness?: string
-  /** describes stopped work that did not stop the change. Omitted like `refusals` */
-  readonly stoppedWork?: string
-  /** samples of the counted requests, oldest first. Omitted if the caller may not read reasons */
-  readonly requests?: ReadonlyArray<{
-    /** ISO 8601, UTC */
-    readonly at: string
-    readonly seq: number
-    readonly wave: number
-    /** the requests of the nodes that the wave added */
-    readonly changed: {
-      readonly total: number
-      readonly failed: number
-      readonly refused?: number
-    }
-    /** the requests of the nodes without the change */
-    readonly unchanged: {
-      readonly total: number
-      readonly failed: number
-      readonly refused?: number
-    }
-    /** the median duration of the successes on each side, if its processes report durations */
-    readonly medianMs?: {
-      readonly changed?: number
-      readonly unchanged?: number
-    }
-  }>
-  /** true if central is still reading the journal. Repeat the request for the rest */
-  readonly isPartial?: boolean
-  /** ISO 8601, UTC */
-  readonly upTo?: string
-  /** ISO 8601, UTC */
-  readonly endedAt?: string
-  readonly isUndone?: boolean
-  /** true if the change harmed the nodes that applied it. Omitted for a past position */
-  readonly isHarmed?: boolean
-  readonly leftOut?: number
-  readonly way?: {
-    readonly node: string
-    readonly steps: ReadonlyArray<{
-      /** ISO 8601, UTC */
-      readonly at: string
-      /** `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it */
-      readonly is: "refused" | "gone" | "offline" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
-      readonly reason?: string
-    }>
-  }
-}
-
 export interface GetNodeMapAnswer {
   readonly by: string
   readonly choices: ReadonlyArray<string>
   readonly counts: { readonly [key: string]: number }
   readonly parts: ReadonlyArray<{
     readonly title: string
-    /** Use `statuses`. */
-    readonly standings: ReadonlyArray<{
-      /** `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it */
-      readonly is: "refused" | "gone" | "offline" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
-      readonly nodes: ReadonlyArray<string>
-    }>
-    readonly statuses?: ReadonlyArray<{
+    readonly statuses: ReadonlyArray<{
       /** `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it */
       readonly is: "refused" | "gone" | "offline" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
       readonly nodes: ReadonlyArray<string>
@@ -4672,19 +4530,6 @@ export interface GetGroupsNameRevisionsRevisionTimelineParameters {
   readonly revision: number
 }
 
-export interface GetGroupsNameRevisionsRevisionCourseParameters {
-  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
-  readonly index?: string | undefined
-  /** perform a linearizable read */
-  readonly fresh?: boolean | undefined
-  /** a node whose timeline is returned in `way` */
-  readonly node?: string | undefined
-  /** include only records up to this journal sequence number */
-  readonly at?: number | undefined
-  readonly name: string
-  readonly revision: number
-}
-
 export interface GetNodeMapParameters {
   /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
@@ -5954,8 +5799,6 @@ export interface Operations {
   postGroupsNameRollback(parameters: PostGroupsNameRollbackParameters, options?: WriteOptions): Promise<Job>
   /** `GET /api/v1/groups/{name}/revisions/{revision}/timeline`: Get the rollout timeline of a revision: waves, nodes, checks and decisions */
   getGroupsNameRevisionsRevisionTimeline(parameters: GetGroupsNameRevisionsRevisionTimelineParameters, options?: CallOptions): Promise<GetGroupsNameRevisionsRevisionTimelineAnswer>
-  /** `GET /api/v1/groups/{name}/revisions/{revision}/course`: Get the rollout timeline of a revision: waves, nodes, checks and decisions */
-  getGroupsNameRevisionsRevisionCourse(parameters: GetGroupsNameRevisionsRevisionCourseParameters, options?: CallOptions): Promise<GetGroupsNameRevisionsRevisionCourseAnswer>
   /** `GET /api/v1/node-map`: List all node names, grouped by a label and by rollout status */
   getNodeMap(parameters?: GetNodeMapParameters, options?: CallOptions): Promise<GetNodeMapAnswer>
   /** `POST /api/v1/groups/{name}/tokens`: Create a join token for a group. The secret is returned only once */
@@ -6308,7 +6151,6 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   getGroupsNameUndo: {"method":"GET","path":"/api/v1/groups/{name}/undo","takesIndex":true},
   postGroupsNameRollback: {"method":"POST","path":"/api/v1/groups/{name}/rollback"},
   getGroupsNameRevisionsRevisionTimeline: {"method":"GET","path":"/api/v1/groups/{name}/revisions/{revision}/timeline","takesIndex":true},
-  getGroupsNameRevisionsRevisionCourse: {"method":"GET","path":"/api/v1/groups/{name}/revisions/{revision}/course","takesIndex":true},
   getNodeMap: {"method":"GET","path":"/api/v1/node-map","takesIndex":true},
   postGroupsNameTokens: {"method":"POST","path":"/api/v1/groups/{name}/tokens"},
   postTokens: {"method":"POST","path":"/api/v1/tokens"},

@@ -29,7 +29,7 @@ const VIEWS = [
 const APP: AppView = {
   liveness: 'alive',
   reason: '',
-  heardAt: new Date().toISOString(),
+  lastSeenAt: new Date().toISOString(),
   node: 'prod-eu-1',
   name: 'storefront',
   state: 'healthy',

@@ -88,8 +88,8 @@ export async function startFleet(t: TeardownContext, options: FleetOptions): Pro
     lose: (...names) => nodes.lose(names),
     async change(value) {
       const { id } = await callApi<{ id: string }>('PUT', 'config/shop/checkout/rate-limit', { value })
-      const hasBegun = ({ candidate, committed, wentBack }: GroupView): boolean =>
-        [candidate?.job, committed?.job, wentBack?.job].includes(id)
+      const hasBegun = ({ candidate, committed, rolledBack }: GroupView): boolean =>
+        [candidate?.job, committed?.job, rolledBack?.job].includes(id)
       return waitForGroup('the rollout rests', group => hasBegun(group) && isIdle(group))
     },
     async promote() {

@@ -114,12 +114,12 @@ testInBrowser(
     })
     await commit({ currency: 'USD' })
     isRefusing = true
-    const { wentBack } = await fleet.change(0)
+    const { rolledBack } = await fleet.change(0)
     await person.goTo('/groups/checkout?from=1')
     await page.getByRole('button', { name: 'Restore revision 1', exact: true }).click()
     t.regex(
       await page.getByRole('dialog').getByRole('alert').innerText(),
-      new RegExp(`konor job undo ${wentBack?.job}`),
+      new RegExp(`konor job undo ${rolledBack?.job}`),
     )
 
     await person.goTo('/')

@@ -15,21 +15,13 @@ metadata: { name: web }
 spec: { sets: [/web], policy: eventual }
 `
 
-test('--inject also works under its deprecated name --strike', async t => {
+test('--inject can be repeated', async t => {
   const home = tempDir(t)
   const file = join(home, 'change.yaml')
   writeFileSync(file, CHANGE)
   const [lost, restart] = ['node-lost=n1,at=0s,for=2s', 'agent-restart=n2,at=0s,for=1s']
-  const rehearse = (flag: string) =>
-    runKonor(home, ['rehearse', '-f', file, '--nodes', '2', '--seed', '1', '--inject', lost, flag, restart])
-  const [current, deprecated, help] = await Promise.all([
-    rehearse('--inject'),
-    rehearse('--strike'),
-    runKonor(home, ['rehearse', '--help']),
-  ])
-  t.is(current.code, 0, current.err)
-  t.true(current.out.includes(`faults=none inject=${lost} inject=${restart} `), current.out)
-  t.is(deprecated.out, current.out)
-  t.regex(help.out, /--inject/)
-  t.regex(help.out, /--strike <fault> +deprecated/)
+  const faults = ['--inject', lost, '--inject', restart]
+  const run = await runKonor(home, ['rehearse', '-f', file, '--nodes', '2', '--seed', '1', ...faults])
+  t.is(run.code, 0, run.err)
+  t.true(run.out.includes(`faults=none inject=${lost} inject=${restart} `), run.out)
 })

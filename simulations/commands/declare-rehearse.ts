@@ -29,7 +29,6 @@ export function declareRehearse(program: CliCommand): void {
       'inject a fault into every run, as KIND=NODE,at=DURATION,for=DURATION (repeatable). KIND is agent-restart, process-crash, node-lost, partition, central-crash, crash-loop, restart-loop or unhealthy. Omit =NODE for central-crash. Without it, node-lost, partition and the last three affect every node that loads the change',
       repeated,
     )
-    .option('--strike <fault>', 'deprecated: use --inject', repeated)
     .option('--reject <share>', 'probability that a process rejects the change, such as 1%')
     .option('--slow <p99=duration>', 'acknowledgement latency of processes (default p99=500ms)')
     .option('--jobs <n>', 'offline: number of threads (default one per CPU)')

@@ -24,9 +24,6 @@ export function declareSimulate(program: CliCommand): void {
     .option('--only <ids>', 'run only these faults and operations of the seed (comma-separated)')
     .option('--shrink', 'find the fewest faults and operations that violate the same invariant')
     .option('--trace', 'print the full trace, even if the run passes')
-    .addOption(
-      program.createOption('--story', 'deprecated name of --trace').implies({ trace: true }).hideHelp(),
-    )
     .example('konor simulate --scenario list', 'list the predefined scenarios')
     .example('konor simulate --scenario bad-value-rolls-back', 'run one scenario')
     .example('konor simulate --scenario company --seeds 1..20', 'test the five promises')

@@ -18,7 +18,7 @@ aloneWithArgo(
     const { repository, apply, ask, konor, inState, until, deployment, remove, isGone } =
       await startDelivery(t)
     await apply('Source', { name: 'team' }, { url: repository.url })
-    await apply('Offer', { name: 'web' }, { ...offerOf(true), lookEvery: '10s' })
+    await apply('Offer', { name: 'web' }, { ...offerOf(true), driftCheckInterval: '10s' })
     t.like(await konor(['deploy', 'web', DB, 'size=small', '--wait']), { code: 0 })
     t.like(await konor(['wait', `deployment${DB}`, '--for=ready']), {
       code: 0,
@@ -27,7 +27,7 @@ aloneWithArgo(
     t.like(await ask<SyncView>('POST', 'gitops/sync', { source: 'team' }), {
       source: { status: { state: 'synced', commit: repository.head() } },
     })
-    t.like(await until('the drift check has run', deployment, one => one.lookedAt !== undefined), {
+    t.like(await until('the drift check has run', deployment, one => one.driftCheckedAt !== undefined), {
       state: 'ready',
     })
     const edited = repository.edit({ [FILE]: 'mine\n' })

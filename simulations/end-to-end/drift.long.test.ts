@@ -42,11 +42,15 @@ test('real runners detect drift, which survives a crash of central and waits for
     `db/${name}`,
     `#!/bin/sh\nW=$KONOR_WITH_WORLD\n${text}\n`,
   ])
-  const lookEvery = (every: string) =>
-    apply('Offer', { name: 'postgres' }, { ...offer, files: Object.fromEntries(programs), lookEvery: every })
+  const driftCheckInterval = (every: string) =>
+    apply(
+      'Offer',
+      { name: 'postgres' },
+      { ...offer, files: Object.fromEntries(programs), driftCheckInterval: every },
+    )
   const alerts = () =>
     ask<{ items: readonly AlertView[] }>('GET', 'alerts?state=raised&kind=drifted-deployment')
-  await lookEvery('10s')
+  await driftCheckInterval('10s')
   await runner('r1', 'runners')
   await ended(await order({ size: 'small' }))
 
@@ -59,15 +63,15 @@ test('real runners detect drift, which survives a crash of central and waits for
   t.regex(await metrics.text(), /konor_deployments\{state="drifted"\} 1/)
 
   writeFileSync(file('broken'), '')
-  const { unlooked, lookedAt } = await until(
+  const { driftCheckError, driftCheckedAt } = await until(
     'a drift check has failed',
     deployment,
-    found => found.unlooked !== undefined,
+    found => found.driftCheckError !== undefined,
   )
-  t.regex(unlooked ?? '', /drift checks have been failing since .*the key has expired/)
+  t.regex(driftCheckError ?? '', /drift checks have been failing since .*the key has expired/)
   await central.kill()
   await up()
-  t.like(await deployment(), { state: 'drifted', unlooked, lookedAt })
+  t.like(await deployment(), { state: 'drifted', driftCheckError, driftCheckedAt })
   t.is(readFileSync(file('applies'), 'utf8'), 'applied\n')
 
   // A drift check hangs and ignores SIGTERM. The repair must not wait for it.
@@ -78,6 +82,6 @@ test('real runners detect drift, which survives a crash of central and waits for
   await pollUntil('it received the request to stop', () => existsSync(file('stopped')), { timeoutMs: 90_000 })
   t.true(process.kill(Number(readFileSync(file('hung'), 'utf8')), 0))
   writeFileSync(file('ends'), '')
-  t.like(await deployment(), { state: 'ready', unlooked: undefined })
+  t.like(await deployment(), { state: 'ready', driftCheckError: undefined })
   await until('the alert is over', alerts, ({ items }) => items.length === 0)
 })

@@ -29,7 +29,7 @@ test('failed requests roll a change back from one node, although central is kill
   cluster.central.start()
   const reason = await pollUntil(
     'the change is rolled back',
-    async () => (await cluster.control.group('web')).wentBack?.reason,
+    async () => (await cluster.control.group('web')).rolledBack?.reason,
     { timeoutMs: 150_000, intervalMs: 500 },
   )
   t.regex(reason, /shop failed 100% .* 0% on nodes without it/)

@@ -74,7 +74,7 @@ test('a value that only multiplies error logs, or failed checkouts, stops at one
   ] as const) {
     const reason = await pollUntil(
       `the change of ${group} is rolled back`,
-      async () => (await cluster.control.group(group)).wentBack?.reason,
+      async () => (await cluster.control.group(group)).rolledBack?.reason,
       { timeoutMs: 120_000, intervalMs: 500 },
     )
     t.regex(reason, new RegExp(`${metric} .* worse than .* earlier values and .* on the unchanged nodes`))

@@ -108,7 +108,7 @@ withPods("the guide's example restarts one pod at a time, and stops a bad value 
     return { state: (await json<JobView>(`konor job show ${id}`)).state, fewest }
   }
   const rollbackReason = async () =>
-    (await json<GroupView>('konor describe group shop')).wentBack?.reason ?? ''
+    (await json<GroupView>('konor describe group shop')).rolledBack?.reason ?? ''
 
   await shell(`kubectl apply -f ${EXAMPLES}/run.yaml; kubectl rollout status deployment/shop-run ${WAIT}`)
   t.deepEqual(await rollOut('hi'), { state: 'succeeded', fewest: 2 })

@@ -42,7 +42,7 @@ const change = ({ control }: CrashCluster) =>
   control.submit({ method: 'PUT', path: '/api/v1/config/web/limit', body: { value: 1 } })
 
 const rolledBack = ({ control }: CrashCluster) =>
-  pollUntil('the change is rolled back', async () => (await control.group('web')).wentBack?.reason)
+  pollUntil('the change is rolled back', async () => (await control.group('web')).rolledBack?.reason)
 
 test('a process that hangs on a change rolls it back at the progress timeout', async t => {
   t.timeout(120_000)

@@ -276,7 +276,7 @@ function formatList(kinds: readonly string[]): string {
   return kinds.map(shownKind).join('+') || 'none'
 }
 
-/** Options whose name in `--set` and the output differs from their JSON name. `--set` accepts both. */
+/** Options whose name in `--set` and the output differs from their JSON name. */
 const SHOWN_NAMES: ReadonlyMap<string, string> = new Map([
   ['deeds', 'operations'],
   ['deedCount', 'operationCount'],
@@ -285,7 +285,7 @@ const SHOWN_NAMES: ReadonlyMap<string, string> = new Map([
   ['restartsInCalm', 'restartsAfterFaults'],
 ])
 
-/** Faults and operations whose name in `--set` and the output differs from their JSON name. `--set` accepts both. */
+/** Faults and operations whose name in `--set` and the output differs from their JSON name. */
 const SHOWN_KINDS: ReadonlyMap<string, string> = new Map<FaultKind | DrawnOperationKind, string>([
   ['garble', 'datagram-corrupt'],
   ['spoilt-bundles', 'corrupt-bundles'],
@@ -304,12 +304,9 @@ export function shownKind(kind: string): string {
   return SHOWN_KINDS.get(kind) ?? kind
 }
 
-function parseKind(name: string): string {
-  return [...SHOWN_KINDS].find(([, shown]) => shown === name)?.[0] ?? name
-}
-
-function fieldOf(name: string): string {
-  return [...SHOWN_NAMES].find(([, shown]) => shown === name)?.[0] ?? name
+/** Returns the JSON name for a name in `--set`. A JSON name that is shown differently is invalid there. */
+function jsonName(shownNames: ReadonlyMap<string, string>, name: string): string {
+  return [...shownNames].find(([, shown]) => shown === name)?.[0] ?? (shownNames.has(name) ? '' : name)
 }
 
 /** Allowed range of each numeric option. The maximums far exceed any practical run. */
@@ -334,25 +331,16 @@ const COUNTS: Readonly<Record<string, readonly [least: number, most: number]>> =
 
 /** Returns an option's allowed range, or undefined if it is not numeric. */
 export function rangeOf(name: string): { readonly least: number; readonly most: number } | undefined {
-  const range = Object.hasOwn(COUNTS, fieldOf(name)) ? COUNTS[fieldOf(name)] : undefined
+  const field = jsonName(SHOWN_NAMES, name)
+  const range = Object.hasOwn(COUNTS, field) ? COUNTS[field] : undefined
   return range && { least: range[0], most: range[1] }
 }
-
-/** Options of older versions. They are accepted and ignored, so that recorded command lines still run. */
-const LEGACY_OPTIONS: ReadonlySet<string> = new Set(
-  (
-    'gossipFaults journalFaults effectFaults nodeFaults centralFaults logFaults gossipFaultCount journalFaultCount ' +
-    'effectFaultCount nodeFaultCount centralFaultCount logFaultCount linkFaultCount socketFaultCount ' +
-    'transferFaultCount backupFaultCount coincidenceCount upgrades paperRecords'
-  ).split(' '),
-)
 
 /** Parses one `NAME=VALUE` in the format of `describeOptions`. Returns undefined if it is invalid. */
 export function readOption(text: string): Partial<SimulationOptions> | undefined {
   const [typed = '', value = ''] = text.split('=')
-  const name = fieldOf(typed)
-  if (LEGACY_OPTIONS.has(name)) return {}
-  const range = rangeOf(name)
+  const name = jsonName(SHOWN_NAMES, typed)
+  const range = rangeOf(typed)
   if (range !== undefined) {
     const isIn = /^\d{1,9}$/.test(value) && Number(value) >= range.least && Number(value) <= range.most
     return isIn ? { [name]: Number(value) } : undefined
@@ -364,7 +352,7 @@ export function readOption(text: string): Partial<SimulationOptions> | undefined
     (value === 'true' || value === 'false')
   )
     return { [name]: value === 'true' }
-  const kinds = value === 'none' ? [] : value.split('+').map(parseKind)
+  const kinds = value === 'none' ? [] : value.split('+').map(kind => jsonName(SHOWN_KINDS, kind))
   if (name === 'features') return listOf(FEATURES, kinds, 'features')
   if (name === 'faults') return listOf(FAULT_KINDS, kinds, 'faults')
   if (name === 'policies' && value !== 'none') return listOf(POLICY_CHOICES, kinds, 'policies')

@@ -21,10 +21,10 @@ const RETIRED: Readonly<Record<string, string>> = {
 /** Separating prose from code is costly, so only files with a match are separated. */
 const ANY_RETIRED = new RegExp(String.raw`\b(?:${Object.values(RETIRED).join('|')})\b`, 'i')
 
-/** Files that must quote old words: the list of deprecated names and this check. */
-const EXEMPT = /deprecated-names\.md$|^simulations\/tidy\//
-/** Files whose strings are stored sentences or accepted aliases. Their comments are still checked. */
-const OLD_STRINGS = /stored-text\.ts$|^runtime\/core\/model-checker\/run-scenario\.ts$/
+/** This check must quote old words. */
+const EXEMPT = /^simulations\/tidy\//
+/** Files whose strings are stored sentences. Their comments are still checked. */
+const OLD_STRINGS = /stored-text\.ts$/
 /** The first argument of a call whose callback takes `t`. This also covers wrappers around `test`. */
 const TITLE = /(?<=\(\s*)(['"`])(?:\\.|(?!\1)[^\\\n])*\1(?=,\s*(?:async )?\(?t\b(?!\.))/g
 

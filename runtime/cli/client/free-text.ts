@@ -4,7 +4,6 @@ import { visibleText } from '../../lib/text/printable-text.ts'
 const TEXT_FIELDS: ReadonlySet<string> = new Set([
   'reason',
   'reasons',
-  'said',
   'drifted',
   'restartRequired',
   'waits',

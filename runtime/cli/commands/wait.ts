@@ -108,7 +108,7 @@ async function waitFor(
 }
 
 type WaitReasons = Partial<Record<'state' | 'reason' | 'frozen' | 'waitsFor', string>> &
-  Pick<GroupView, 'wentBack'> &
+  Pick<GroupView, 'rolledBack'> &
   Pick<DeploymentView, 'delivery'> & { readonly held?: unknown }
 
 /**
@@ -118,14 +118,15 @@ function createReasonPrinter({ io, settings }: Session, target: string) {
   let printed = ''
   return (view: unknown, verdict: ConditionState): void => {
     if (settings.isOn('quiet')) return
-    const { state, reason, frozen, wentBack, waitsFor, held, delivery } = (view ?? {}) as WaitReasons
+    const { state, reason, frozen, rolledBack, waitsFor, held, delivery } = (view ?? {}) as WaitReasons
     // A deployment's `held` is a string. A group's is a list.
     const ordered = typeof held === 'string' ? held : waitsFor && `waiting for ${waitsFor}`
     const instead = verdict === 'never' ? ' Wait with --for=committed.' : ''
     const unwatched = state === 'committed' ? `${delivery?.unwatched ?? ''}${instead}` : undefined
-    const own = frozen ?? ordered ?? unwatched ?? (wentBack === undefined ? reason : rolledBackText(wentBack))
+    const own =
+      frozen ?? ordered ?? unwatched ?? (rolledBack === undefined ? reason : rolledBackText(rolledBack))
     const shouldPrint =
-      verdict === 'holds' ? (wentBack ?? unwatched) !== undefined : own !== undefined || verdict === 'never'
+      verdict === 'holds' ? (rolledBack ?? unwatched) !== undefined : own !== undefined || verdict === 'never'
     const text = shouldPrint ? [state && displayName(state), own].filter(Boolean).join(': ') : ''
     if (text !== '' && text !== printed) io.note(`${target} ${text}`)
     printed = text

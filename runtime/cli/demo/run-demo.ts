@@ -166,9 +166,9 @@ async function failRequests(cluster: DemoCluster, io: CliIo): Promise<Omit<Endin
   await settled(cluster, values => values['payment-provider'] === 'acme')
   printLine(io, `   Only ${[...reached].join()} ran the typo. Central rolled it back automatically:`)
   show(cluster, io)
-  const { wentBack } = await cluster.client.get<GroupView>(`/api/v1/groups/${DEMO_GROUP}`)
-  expect(wentBack?.revision !== undefined, 'the group should have rolled back the typo')
-  return { typoJob: job.id, typoRevision: wentBack.revision }
+  const { rolledBack } = await cluster.client.get<GroupView>(`/api/v1/groups/${DEMO_GROUP}`)
+  expect(rolledBack?.revision !== undefined, 'the group should have rolled back the typo')
+  return { typoJob: job.id, typoRevision: rolledBack.revision }
 }
 
 async function put(cluster: DemoCluster, key: string, value: string | number): Promise<JobView> {

@@ -156,7 +156,7 @@ test('a failed start reaches central with its output, also without mkfifo and a 
   t.notRegex(running.stderr, /mkfifo/)
   t.regex(
     await succeed('describe', 'node', 'n1', '-o', 'json'),
-    /"state": "gone",\s+"said": "exited 3: no database"/,
+    /"state": "gone",\s+"message": "exited 3: no database"/,
   )
 })
 
@@ -195,7 +195,7 @@ test("an error of konor run reaches central as the node's reason", async t => {
   const { joining, succeed } = await startPayments(t)
   const KONOR_TOKEN = await succeed('token', 'create', 'payments')
   t.like(await joining(['--name', 'n1', '--', './missing'], { KONOR_TOKEN }).exited, { code: 20 })
-  t.regex(await succeed('describe', 'node', 'n1', '-o', 'json'), /"said": "cannot start \.\/missing/)
+  t.regex(await succeed('describe', 'node', 'n1', '-o', 'json'), /"message": "cannot start \.\/missing/)
 })
 
 test('central learns of a stop request while the program runs, so a later kill is no crash', async t => {

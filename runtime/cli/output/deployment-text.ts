@@ -43,7 +43,7 @@ export function problemText(view: DeploymentView, plan: EnginePlanView | undefin
     block('Changes with an unknown outcome', unknown.map(changeLine)),
     block('Waiting for', waitsFor === undefined ? [] : [waitsFor]),
     block('Held', held === undefined ? [] : [held]),
-    block('Drift check error', view.unlooked === undefined ? [] : [view.unlooked]),
+    block('Drift check error', view.driftCheckError === undefined ? [] : [view.driftCheckError]),
     block('Overridden', (view.overridden ?? []).map(overriddenText)),
   ])
 }

@@ -36,7 +36,7 @@ const HEALTH_COLUMNS: readonly Column<NodeRow>[] = [
   { title: 'LAG', cell: ({ health }) => msText(health?.loopLagP99Ms) },
   { title: 'LOAD', cell: ({ health }) => health?.load1?.toFixed(2) },
   { title: 'RSS', cell: ({ health }) => mebibytesText(health?.rssBytes) },
-  { title: 'LAST-SEEN', cell: ({ health }) => health?.heardAt },
+  { title: 'LAST-SEEN', cell: ({ health }) => health?.lastSeenAt },
 ]
 
 /** Node columns with the wide health columns inserted before the time. */
@@ -54,9 +54,9 @@ export function renderNodeHealth(health: NodeHealthView, io: Pick<CliIo, 'paint'
     ['liveness', health.liveness],
     ['version', health.version],
     ['host type', hostTypeText(health) ?? 'unknown'],
-    ['last seen', health.heardAt],
-    ['last seen by gossip', health.heardByGossipAt],
-    ['last seen by link', health.heardByLinkAt],
+    ['last seen', health.lastSeenAt],
+    ['last seen by gossip', health.lastSeenByGossipAt],
+    ['last seen by link', health.lastSeenByLinkAt],
     ['round trip', msText(health.roundTripMs)],
     ['round trip from central', msText(health.centralRoundTripMs)],
     ['packet loss', percentText(health.loss)],

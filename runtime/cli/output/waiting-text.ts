@@ -99,7 +99,7 @@ async function nodeText(
   // This text is cached and `waitsFor` is not, so two descriptions of one process could contradict each other.
   const described = waitCause?.code === 'blocked' ? waitCause.processes.filter(one => one.node === node) : []
   const named = processes.find(({ process }) => described.some(one => one.process === process))
-  const output = named?.said === undefined ? undefined : `${named.process}: ${named.said}`
+  const output = named?.message === undefined ? undefined : `${named.process}: ${named.message}`
   const how = named === undefined ? describeUnhealthyProcess(processes) : output
   if (liveness === 'alive') return how === undefined ? node : `${node} (${how})`
   const { since } = await client.get<NodeView>(nodeRoute(node))

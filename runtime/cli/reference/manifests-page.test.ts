@@ -5,8 +5,6 @@ import { REFERENCE_FOLDER } from './render-reference.ts'
 import { KINDS } from '../../kinds.ts'
 
 const PAGE = readFileSync(new URL('manifests.md', REFERENCE_FOLDER), 'utf8')
-/** Still accepted, but documented only under their replacements. */
-const DEPRECATED_FIELDS = new Set(['lookEvery'])
 
 function sectionOf(kind: string): string {
   return PAGE.split(/^## /m).find(section => section.startsWith(`${kind}\n`)) ?? ''
@@ -26,7 +24,7 @@ for (const { kind, spec } of KINDS) {
   test(`the manifest reference lists exactly the spec fields of ${kind}`, t => {
     const [table = ''] = /^\| field \|.*\n(?:\|.*\n)+/m.exec(sectionOf(kind)) ?? []
     const documented = [...table.matchAll(/^\| `(\w+)` \|/gm)].map(([, field = '']) => field)
-    const fields = Object.keys(spec['properties'] as object).filter(field => !DEPRECATED_FIELDS.has(field))
+    const fields = Object.keys(spec['properties'] as object)
     t.deepEqual(documented.sort(), fields.sort())
   })
 }

@@ -74,8 +74,8 @@ function detailLines(view: DeploymentView): readonly string[] {
       view.failedJob !== view.job && { 'failed job': `${view.failedJob} (konor job log ${view.failedJob})` }),
     'output rollout job': view.rollout,
     'last seen in sync': view.seenAt,
-    'last drift check': view.lookedAt === view.seenAt ? undefined : view.lookedAt,
-    'next drift check': view.nextLookAt,
+    'last drift check': view.driftCheckedAt === view.seenAt ? undefined : view.driftCheckedAt,
+    'next drift check': view.nextDriftCheckAt,
   }
   return Object.entries(facts).flatMap(([name, value]) => (value ? [`${name}: ${value}`] : []))
 }

@@ -10,7 +10,6 @@ import {
   object,
   oneOf,
   ref,
-  renamed,
   text,
   time,
 } from '../manifest/json-schema.ts'
@@ -38,9 +37,9 @@ const required = {
 }
 
 const measured = {
-  ...renamed('heardAt', 'lastSeenAt', time),
-  ...renamed('heardByGossipAt', 'lastSeenByGossipAt', time),
-  ...renamed('heardByLinkAt', 'lastSeenByLinkAt', time),
+  lastSeenAt: time,
+  lastSeenByGossipAt: time,
+  lastSeenByLinkAt: time,
   roundTripMs: { ...amount, description: 'the median round-trip time to peers, measured by the node' },
   /** The latest measurement from central. */
   centralRoundTripMs: amount,

@@ -14,7 +14,6 @@ import {
   object,
   oneOf,
   ref,
-  renamed,
   text,
   time,
 } from '../manifest/json-schema.ts'
@@ -144,17 +143,17 @@ export const deploymentSchema = object(
       ...time,
       description: 'when the engine last reported that the resources match the desired state',
     },
-    ...renamed('lookedAt', 'driftCheckedAt', {
+    driftCheckedAt: {
       ...time,
       description: 'when the last drift check finished',
-    }),
+    },
     /** None is scheduled if the offer sets `never`, or while the deployment is not idle. */
-    ...renamed('nextLookAt', 'nextDriftCheckAt', {
+    nextDriftCheckAt: {
       ...time,
       description: 'when the next drift check is due. Omitted if none is scheduled',
-    }),
+    },
     /** `state` is then from the last successful check. */
-    ...renamed('unlooked', 'driftCheckError', text('since when drift checks have failed, and why')),
+    driftCheckError: text('since when drift checks have failed, and why'),
   },
 )
 export interface DeploymentView extends Infer<typeof deploymentSchema> {}
@@ -168,7 +167,7 @@ export interface DeploymentFilter {
   readonly below?: string
   /**
    * Words that must each occur in its path, offer, state, groups, labels, or the marks `held`, `behind` and
-   * `unlooked`.
+   * `drift-check-failing`.
    */
   readonly search?: string
   /** Whether its offer has a version newer than the running or declared one. */

@@ -12,7 +12,6 @@ const DISPLAY_NAMES: ReadonlyMap<string, string> = new Map([
   ['returning', 'rolling-back'],
   ['stored', 'staged'],
   ['undone', 'rolled-back'],
-  ['unlooked', 'drift-check-failing'],
   ['unlooked-deployments', 'drift-check-failing'],
   ['waits for a person', 'needs action'],
   ['went-back', 'rolled-back'],

@@ -9,7 +9,6 @@ import {
   number,
   object,
   oneOf,
-  renamed,
   text,
   time,
 } from '../manifest/json-schema.ts'
@@ -50,24 +49,19 @@ export const fleetDiffSchema = object({ changed: boolean, groups: array(groupDif
 /** The difference between what nodes run and restored or copied data, which a takeover would change. */
 export interface FleetDiffView extends Infer<typeof fleetDiffSchema> {}
 
-const { heardAt, lastSeenAt } = renamed('heardAt', 'lastSeenAt', time)
-
-export const appSchema = object(
-  {
-    node: text(),
-    /** The server's liveness. The last report of an offline server may be outdated. */
-    liveness,
-    name: text(),
-    state: oneOf(...APP_STATES),
-    wanted: nullable(text('the commit in the repository')),
-    applied: nullable(text('the running commit')),
-    reason: text('why the application differs from the repository, or empty'),
-    services: array(object({ name: text(), health: text() })),
-    /** When the server sent the report. */
-    heardAt,
-  },
-  { lastSeenAt },
-)
+export const appSchema = object({
+  node: text(),
+  /** The server's liveness. The last report of an offline server may be outdated. */
+  liveness,
+  name: text(),
+  state: oneOf(...APP_STATES),
+  wanted: nullable(text('the commit in the repository')),
+  applied: nullable(text('the running commit')),
+  reason: text('why the application differs from the repository, or empty'),
+  services: array(object({ name: text(), health: text() })),
+  /** When the server sent the report. */
+  lastSeenAt: time,
+})
 /** An application deployed from Git on one server, as `konta status` reports it there. */
 export interface AppView extends Infer<typeof appSchema> {}
 

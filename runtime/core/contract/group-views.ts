@@ -12,7 +12,6 @@ import {
   object,
   oneOf,
   ref,
-  renamed,
   text,
   time,
 } from '../manifest/json-schema.ts'
@@ -266,10 +265,12 @@ export const groupSchema = object(
     candidate: ref<RevisionView>('Revision'),
     previous: ref<RevisionView>('Revision'),
     rollout: ref<RolloutView>('Rollout'),
-    ...renamed('wentBack', 'rolledBack', {
+    rolledBack: {
       ...rolledBack,
       description: 'the latest change of the group, if it was rolled back or failed',
-    }),
+    },
+    /** Without it, `konor` 0.9.0 takes a rollback for a success. */
+    wentBack: { ...rolledBack, description: 'Use `rolledBack`.', deprecated: true },
     failure: {
       ...object(
         { summary: text('the problem, the suspected job with its age, and how to undo it') },

@@ -6,7 +6,6 @@ import {
   nullable,
   object,
   oneOf,
-  renamed,
   text,
   time,
 } from '../manifest/json-schema.ts'
@@ -22,11 +21,7 @@ export const processFields = {
 }
 
 export const optionalProcessFields = {
-  ...renamed(
-    'said',
-    'message',
-    text('why the process rejected the revision or is unhealthy, or its last output before it exited'),
-  ),
+  message: text('why the process rejected the revision or is unhealthy, or its last output before it exited'),
   cause,
   baking: { ...boolean, description: 'true until the process has run the candidate for the full bake time' },
   restarts: { ...integer, description: 'how many times the process restarted on the candidate' },

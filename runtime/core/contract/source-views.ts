@@ -10,7 +10,6 @@ import {
   object,
   oneOf,
   ref,
-  renamed,
   text,
   time,
 } from '../manifest/json-schema.ts'
@@ -92,7 +91,7 @@ const status = object(
     /** Omitted if the source was never read. */
     changedAt: { ...time, description: 'when a poll last found a change' },
     /** Includes failed polls. */
-    ...renamed('lookedAt', 'polledAt', { ...time, description: 'when this central last polled the source' }),
+    polledAt: { ...time, description: 'when this central last polled the source' },
     /** All other fields are then from the poll before. */
     failure: text('why the last poll failed'),
   },

@@ -7,7 +7,6 @@ import {
   narrow,
   object,
   oneOf,
-  renamed,
   text,
   time,
 } from '../manifest/json-schema.ts'
@@ -157,19 +156,13 @@ export interface NodeMapQuery {
   readonly by?: string | undefined
 }
 
-const { standings, statuses } = renamed(
-  'standings',
-  'statuses',
-  array(object({ is: status, nodes: array(text()) })),
-)
 const part = object(
   {
     title: text(),
     /** Most urgent first. */
-    standings,
+    statuses: array(object({ is: status, nodes: array(text()) })),
   },
   {
-    statuses,
     /** The nodes that have applied a candidate which harms them. */
     harmed: array(text()),
   },

@@ -299,7 +299,6 @@ test("reusing a deleted group's name grants no access to its history", async t =
     'needs?',
     `${group}?`,
     `${group}?at=${past}`,
-    `${group}/revisions/3/course?`,
     `${group}/revisions/3/timeline?`,
   ])
     t.deepEqual(

@@ -23,6 +23,8 @@ export interface Kind<View = unknown> extends DocumentKind {
   /** Where its `spec` references other resources. */
   readonly references?: readonly ReferenceRule[]
   readonly actions?: readonly KindAction[]
+  /** Gives the stored members of a `spec` their names in manifests. */
+  withShownNames?<Spec extends object>(stored: Spec): Spec
   nameOf(view: View): string
   readonly columns: readonly Column<View>[]
   /** What `konor describe` shows in addition to the columns. */

@@ -29,8 +29,8 @@ export interface PlainKind<Spec> {
   readonly status?: { readonly schema: Schema; of(reads: StateReads, name: string): object }
   /** The columns between the name and the version. */
   readonly columns: readonly Column<Spec>[]
-  /** Converts a spec that passed its schema to the form that is checked and stored. */
-  normalize?(spec: Spec): Spec
+  /** The stored name of each member whose name in manifests and views differs. `Spec` has the stored names. */
+  readonly storedAs?: Readonly<Record<string, keyof Spec & string>>
   /** Checks what the schema cannot express. Pointers start at the document root. */
   check?(spec: Spec, checks: Checks, name: string): readonly Problem[]
   /** References to other resources. Each is authorized, must exist, and blocks the deletion of its target. */
@@ -66,7 +66,8 @@ export function shortCommit(commit: string | undefined): string | undefined {
  * referenced. A kind with behavior has its own actor and uses `defineKind`.
  */
 export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
-  const { kind, plural, namedBy, spec, status, references = [], isOwnable = false } = shape
+  const { kind, plural, namedBy, spec, status, references = [], isOwnable = false, storedAs = {} } = shape
+  const shownAs = Object.fromEntries(Object.entries(storedAs).map(([shown, stored]) => [stored, shown]))
   const { properties = {}, required = [] } = spec as MemberSchemas
   const singular = kind.toLowerCase()
   refuseReservedFields(shape, Object.keys(properties))
@@ -75,7 +76,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
   // Includes `kind` so that a view can be reapplied.
   const withKind = (reads: StateReads, view: DocumentView): DocumentView => ({
     kind,
-    ...view,
+    ...withNames(view, shownAs),
     ...(status && { status: status.of(reads, nameOf(view)) as CborValue }),
   })
   return defineKind<DocumentView>({
@@ -85,8 +86,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
     namedBy,
     spec,
     read(written) {
-      const normalized = shape.normalize?.(written.spec as Spec) as PlainDocument['spec'] | undefined
-      return { kind: 'Plain', of: singular, ...written, spec: normalized ?? written.spec, references }
+      return { kind: 'Plain', of: singular, ...written, spec: withNames(written.spec, storedAs), references }
     },
     check(document: PlainDocument, checks) {
       const problems = checkSpec(document.spec, checks, shape.blobMember)
@@ -116,6 +116,7 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
     references,
     isOwnable,
     ...(shape.actions && { actions: shape.actions }),
+    withShownNames: stored => withNames(stored, shownAs),
     nameOf,
     columns: [
       { title: namedBy.toUpperCase(), cell: nameOf },
@@ -129,12 +130,19 @@ export function plainKind<Spec>(shape: PlainKind<Spec>): Kind {
     ],
     parts: [
       yamlSection('Spec', (view: DocumentView) =>
-        Object.fromEntries(
-          Object.entries(view).filter(([name]) => name in properties && !properties[name]?.['deprecated']),
-        ),
+        Object.fromEntries(Object.entries(view).filter(([name]) => name in properties)),
       ),
     ],
   })
+}
+
+function withNames<Members extends object>(
+  members: Members,
+  names: Readonly<Record<string, string>>,
+): Members {
+  return Object.fromEntries(
+    Object.entries(members).map(([name, value]) => [names[name] ?? name, value]),
+  ) as Members
 }
 
 function refuseReservedFields<Spec>(

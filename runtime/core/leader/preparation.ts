@@ -1,6 +1,7 @@
 // The types with which the leader prepares an input, and the hooks through which a module takes part in an apply.
 import type { Blob } from '../../journal/journal.ts'
 import type { Input } from '../kernel/input.ts'
+import type { Kind } from '../kinds/kind.ts'
 import type { Command } from './commands/command.ts'
 import type { StateView, Position } from '../kernel/kernel-state.ts'
 import { Seals } from '../../lib/sealing/seals.ts'
@@ -29,6 +30,7 @@ export type Prepare<Result extends Prepared = Prepared> = (
 /** The context of `prepare`: the state immediately before the input is folded, and the blobs in memory. */
 export interface Preparation extends SliceLimit {
   readonly registry: {
+    readonly kinds: readonly Kind[]
     readonly commands: ReadonlyMap<string, Command>
     readonly applyHooks: readonly ApplyHooks[]
   }

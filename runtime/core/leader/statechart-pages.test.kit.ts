@@ -57,12 +57,10 @@ function policyPage(): string {
 }
 
 function meaningsOf(what: string, meanings: Readonly<Record<string, Description>>): string[] {
-  const rows = Object.entries(meanings)
-    .filter(([, { isDeprecated }]) => !isDeprecated)
-    .map(([name, { means, params = {} }]) => {
-      const needs = Object.entries(params).map(([param, text]) => `\`${param}\`: ${text}`)
-      return `| \`${name}\` | ${means} | ${needs.join('<br>')} |`
-    })
+  const rows = Object.entries(meanings).map(([name, { means, params = {} }]) => {
+    const needs = Object.entries(params).map(([param, text]) => `\`${param}\`: ${text}`)
+    return `| \`${name}\` | ${means} | ${needs.join('<br>')} |`
+  })
   return [`| ${what} | meaning | parameters |`, '| --- | --- | --- |', ...rows, '']
 }
 

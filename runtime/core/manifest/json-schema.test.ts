@@ -1,17 +1,6 @@
 import test from 'ava'
 import type { Address } from '../../../actors/domain/address.ts'
-import {
-  array,
-  flag,
-  type Infer,
-  integer,
-  narrow,
-  nullable,
-  object,
-  oneOf,
-  renamed,
-  text,
-} from './json-schema.ts'
+import { array, flag, type Infer, integer, narrow, nullable, object, oneOf, text } from './json-schema.ts'
 
 /** True only for identical types, including their `readonly` and `?` modifiers. */
 type IsSame<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false
@@ -23,14 +12,14 @@ test('a schema infers readonly and optional members, and has no phantom member a
       states: array(oneOf('on', 'off')),
       count: { ...nullable(integer), title: 'n' },
     },
-    { isHeld: flag(), ...renamed('said', 'message', text()) },
+    { isHeld: flag(), message: text() },
   )
   interface Expected {
     readonly at: Address
     readonly states: readonly ('on' | 'off')[]
     readonly count: number | null
     readonly isHeld?: true
-    readonly said?: string
+    readonly message?: string
   }
   t.true(true satisfies IsSame<Infer<typeof schema>, Expected>)
   t.false(JSON.stringify(schema).includes('~type'))

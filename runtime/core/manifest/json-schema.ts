@@ -49,32 +49,6 @@ export function closed<Always extends Members, Optional extends Members = {}>(
   return { ...object(required, optional), additionalProperties: false }
 }
 
-/** A symbol, so that validators and the OpenAPI document never see it. */
-const RENAMED_TO = Symbol('renamed to')
-
-/** Returns the new name of a field whose schema came from `renamed`. */
-export function aliasOf(schema: Schema): string | undefined {
-  return (schema as { readonly [RENAMED_TO]?: string })[RENAMED_TO]
-}
-
-/**
- * Returns the members for a renamed field. The API returns the value under both names. The inferred type has only the
- * old name, because the API adds the new one during serialization.
- */
-export function renamed<Old extends string, New extends string, Type>(
-  oldName: Old,
-  newName: New,
-  schema: Schema<Type>,
-): Record<Old, Schema<Type>> & Record<New, Schema<never>> {
-  const deprecated = {
-    ...schema,
-    description: `Use \`${newName}\`.`,
-    deprecated: true,
-    [RENAMED_TO]: newName,
-  }
-  return { [newName]: schema, [oldName]: deprecated } as Record<Old | New, Schema<never>>
-}
-
 export function array<Item>(items: Schema<Item>): Schema<readonly Item[]> {
   return { type: 'array', items }
 }

@@ -54,8 +54,8 @@ test('a statechart offers to one node per zone and rolls back after ten minutes 
       always: 'b',
     },
     b: {
-      entry: 'listen',
-      always: { guard: 'heard-news', target: 'b', reenter: true },
+      entry: 'mark-progress',
+      always: { guard: 'made-progress', target: 'b', reenter: true },
       after: { '10m': 'undone' },
       on: { ABORT },
     },
@@ -80,25 +80,22 @@ function problemOf(step: { when?: string | string[]; then?: string }): string | 
   return endOf(runScenario(policyOf(MANUAL), { name: 'phrases', given: 2, steps: [step] })).problem
 }
 
-for (const [style, user, online, none, continues, rollsBack, proceeds] of [
-  ['current', 'a user', 'online', 'no node', 'continues', 'rolls back', 'proceeds to the next policy'],
-  ['deprecated', 'somebody', 'back', 'nobody', 'goes on', 'goes back', 'hands over'],
-])
-  test(`scenarios accept the ${style} phrases`, t => {
-    t.is(problemOf({ then: `${none} is offered it` }), undefined)
-    t.is(problemOf({ when: ['n1 goes offline', `n1 comes ${online}`], then: `it ${continues}` }), undefined)
-    t.is(problemOf({ when: `${user} aborts it`, then: `it ${rollsBack}` }), undefined)
-    t.is(problemOf({ when: `${user} promotes`, then: `it ${proceeds}` }), undefined)
-    t.is(problemOf({ then: `it ${rollsBack}` }), `step 1, "it ${rollsBack}": the rollout is in state a`)
-    t.regex(problemOf({ then: `it ${proceeds}` }) ?? '', /the rollout is in state a$/)
-    t.regex(problemOf({ when: `${user} aborts`, then: `it ${continues}` }) ?? '', /has rolled back$/)
-  })
+test('scenarios accept phrases for users, nodes and outcomes', t => {
+  const proceeds = 'it proceeds to the next policy'
+  t.is(problemOf({ then: 'no node is offered it' }), undefined)
+  t.is(problemOf({ when: ['n1 goes offline', 'n1 comes online'], then: 'it continues' }), undefined)
+  t.is(problemOf({ when: 'a user aborts it', then: 'it rolls back' }), undefined)
+  t.is(problemOf({ when: 'a user promotes', then: proceeds }), undefined)
+  t.is(problemOf({ then: 'it rolls back' }), 'step 1, "it rolls back": the rollout is in state a')
+  t.regex(problemOf({ then: proceeds }) ?? '', /the rollout is in state a$/)
+  t.regex(problemOf({ when: 'a user aborts', then: 'it continues' }) ?? '', /has rolled back$/)
+})
 
-test('the error for an unknown phrase lists only the current phrases', t => {
+test('the error for an unknown phrase lists the valid phrases', t => {
   const listed = `${problemOf({ when: 'it rains' })} ${problemOf({ then: 'it rains' })}`
   for (const phrase of ['3 nodes come online', 'a user promotes', 'no node is offered it', 'it rolls back'])
     t.true(listed.includes(phrase), phrase)
-  t.notRegex(listed, /somebody|nobody|comes? back|goes back|goes on|hands over|[(|?]/)
+  t.notRegex(listed, /[(|?]/)
   for (const kind of ['when', 'then'])
     for (const phrase of String(problemOf({ [kind]: 'it rains' }))
       .replace(/.*one of: /, '')

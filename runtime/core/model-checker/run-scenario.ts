@@ -222,16 +222,6 @@ const EXAMPLES = {
   ],
 }
 
-/** Deprecated phrases and their replacements. Scenarios may still use them, but no message suggests them. */
-const DEPRECATED_PHRASES: readonly (readonly [RegExp, string])[] = [
-  [/ (comes?) back$/i, ' $1 online'],
-  [/^somebody /i, 'a user '],
-  [/^nobody /i, 'no node '],
-  [/^it goes back$/i, 'it rolls back'],
-  [/^it hands over$/i, 'it proceeds to the next policy'],
-  [/^it goes on$/i, 'it continues'],
-]
-
 /** Thrown for a sentence that cannot be run. */
 class ScenarioError extends Error {}
 
@@ -251,9 +241,8 @@ function parseSentence<Meaning>(
   sentence: string,
   kind: keyof typeof EXAMPLES,
 ): readonly [Meaning, readonly string[]] {
-  const current = DEPRECATED_PHRASES.reduce((text, [old, now]) => text.replace(old, now), sentence.trim())
   for (const [pattern, meaning] of sentences) {
-    const match = new RegExp(`^${pattern}$`, 'i').exec(current)
+    const match = new RegExp(`^${pattern}$`, 'i').exec(sentence.trim())
     if (match !== null) return [meaning, match.slice(1)]
   }
   const known = EXAMPLES[kind].join(', ')

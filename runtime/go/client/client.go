@@ -41,10 +41,6 @@ type Config struct {
 	RetryBudget time.Duration
 	// OnStale is called when a read returns data that may be this old, because no central has a leader.
 	OnStale func(age time.Duration)
-	// Patience is used when RetryBudget is zero.
-	//
-	// Deprecated: Use RetryBudget.
-	Patience time.Duration
 }
 
 // Client is safe for use by several goroutines.

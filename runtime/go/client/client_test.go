@@ -165,7 +165,7 @@ func TestAWriteThatWouldHappenTwiceIsSentOnce(t *testing.T) {
 
 func TestPatienceCountsOnceACentralHasAnswered(t *testing.T) {
 	central := play(t, cutOff, cutOff, answer("{}"), cutOff, cutOff, cutOff, cutOff, cutOff, answer("{}"))
-	c := connect(t, Config{URL: central.URL, Patience: time.Hour})
+	c := connect(t, Config{URL: central.URL, RetryBudget: time.Hour})
 	get := func() bool { return c.Get(t.Context(), "/x", nil, nil) == nil }
 	expect(t, []bool{get(), get(), get()}, false, true, true)
 }

@@ -2,7 +2,6 @@ package client
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -48,7 +47,7 @@ func (r requester) Do(given *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	ctx := given.Context()
-	patientUntil := time.Now().Add(cmp.Or(r.config.RetryBudget, r.config.Patience))
+	patientUntil := time.Now().Add(r.config.RetryBudget)
 	var undecided error
 	for attempt := 1; ; attempt++ {
 		response, err := r.tryEach(asked)

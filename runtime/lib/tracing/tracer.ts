@@ -68,7 +68,7 @@ export class Tracer {
   }
 }
 
-/** Returns the attribute that identifies who observed a span's result, under its current and deprecated names. */
+/** Returns the attribute that identifies who observed a span's result. */
 export function reportedBy(observer: 'central' | 'agent' | 'process'): Readonly<Record<string, string>> {
-  return { 'konor.reported_by': observer, 'konor.said_by': observer }
+  return { 'konor.reported_by': observer }
 }

@@ -19,7 +19,6 @@ export function setDeploymentGauges(metrics: Metrics, view: StateView): void {
     metrics.set('konor_deployments', { state }, states.filter(one => one === state).length)
   const failing = stacks.filter(one => driftCheckFailure(view, contextOf(one))).length
   metrics.set('konor_deployments_drift_check_failing', {}, failing)
-  metrics.set('konor_deployments_unlooked', {}, failing)
   const owned = stacks.flatMap((record, index) => {
     const namespace = nearestNamespace(view, contextOf(record).path)
     return namespace === undefined ? [] : { namespace, state: states[index] }

@@ -90,8 +90,8 @@ const columns: readonly Column<DeploymentView>[] = [
   },
 ]
 
-function stateCell({ state, held, unlooked }: DeploymentView): string {
-  return `${state}${held ? ' (held)' : ''}${unlooked ? ' (drift-check-failing)' : ''}`
+function stateCell({ state, held, driftCheckError }: DeploymentView): string {
+  return `${state}${held ? ' (held)' : ''}${driftCheckError ? ' (drift-check-failing)' : ''}`
 }
 
 /** Formats `2 → 3 (awaiting-approval)`: the running version, the desired one if it differs, and why it is outdated. */

@@ -3,7 +3,7 @@ import { DURATION_PATTERN, parseDuration } from '../../../actors/domain/duration
 import { CLUSTER_ENGINES, ENGINES, TERRAFORM_BINARIES } from '../../../actors/domain/engine-plan.ts'
 import { RESERVED_POLICY_NAMES } from '../../../policies/built-in.ts'
 import { pointerOf, type Step } from '../../core/manifest/json-pointer.ts'
-import { array, closed, mapOf, oneOf, text, renamed } from '../../core/manifest/json-schema.ts'
+import { array, closed, mapOf, oneOf, text } from '../../core/manifest/json-schema.ts'
 import type { Problem } from '../../core/manifest/problems.ts'
 import { nameSchema } from '../../core/manifest/schemas.ts'
 import { plainKind } from '../../core/kinds/plain-kind.ts'
@@ -93,7 +93,7 @@ const choice = closed(
 )
 
 /** An infrastructure template: an input form and the engines that provision it. */
-export const offer = plainKind<OfferSpec & Intervals>({
+export const offer = plainKind<OfferSpec>({
   kind: 'Offer',
   plural: 'offers',
   namedBy: 'name',
@@ -126,11 +126,7 @@ export const offer = plainKind<OfferSpec & Intervals>({
         description:
           'the outputs whose old value stops working at the apply. If one changes, the outputs of that apply are an urgent change',
       },
-      ...renamed(
-        'lookEvery',
-        'driftCheckInterval',
-        text('the interval between drift checks, such as 6h, or never (default: 1d)'),
-      ),
+      driftCheckInterval: text('the interval between drift checks, such as 6h, or never (default: 1d)'),
       upgrade: closed({
         policy: {
           ...nameSchema,
@@ -148,14 +144,9 @@ export const offer = plainKind<OfferSpec & Intervals>({
       },
     },
   ),
-  // The interval is stored under its old name, so renaming it in a manifest creates no new version.
-  normalize(spec) {
-    const { driftCheckInterval, ...rest } = spec
-    const isMovable = driftCheckInterval !== undefined && intervalProblems(spec).length === 0
-    return isMovable ? { ...rest, lookEvery: driftCheckInterval } : spec
-  },
-  check: ({ engines, form = {}, ...intervals }, checks) => [
-    ...intervalProblems(intervals),
+  storedAs: { driftCheckInterval: 'lookEvery' },
+  check: ({ engines, form = {}, lookEvery: interval }, checks) => [
+    ...intervalProblems(interval),
     ...engines.flatMap((one, index): Problem[] =>
       ENGINES.filter(name => name in one).length === 1
         ? []
@@ -202,27 +193,16 @@ function optionProblems(one: EngineChoice, at: string): readonly Problem[] {
   return problems
 }
 
-interface Intervals {
-  readonly driftCheckInterval?: string
-  readonly lookEvery?: string
-}
-
-function intervalProblems({ driftCheckInterval, lookEvery }: Intervals): readonly Problem[] {
-  const interval = driftCheckInterval ?? lookEvery
-  if (lookEvery !== undefined && lookEvery !== interval) {
-    const message = 'is the old name of driftCheckInterval, and has a different value: remove it'
-    return [{ pointer: '/spec/lookEvery', message }]
-  }
+function intervalProblems(interval: string | undefined): readonly Problem[] {
   if (
     interval === undefined ||
     interval === 'never' ||
     (parseDuration(interval) ?? 0) >= DRIFT_CHECK_INTERVAL_MIN_S * 1_000
   )
     return []
-  const pointer = `/spec/${driftCheckInterval === undefined ? 'lookEvery' : 'driftCheckInterval'}`
   return [
     {
-      pointer,
+      pointer: '/spec/driftCheckInterval',
       message: `expected never, or a duration of at least ${DRIFT_CHECK_INTERVAL_MIN_S}s, such as 6h`,
     },
   ]

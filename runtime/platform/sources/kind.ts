@@ -72,7 +72,7 @@ const columns: readonly Column<SourceView>[] = [
   { title: 'COMMIT', cell: view => shortCommit(view.status.commit) },
   { title: 'DOCUMENTS', cell: view => view.status.documents.length },
   { title: 'CHANGED', age: 'CHANGED', cell: view => view.status.changedAt },
-  { title: 'POLLED', age: 'POLLED', cell: view => view.status.lookedAt },
+  { title: 'POLLED', age: 'POLLED', cell: view => view.status.polledAt },
   { title: 'URL', cell: view => view.url, wide: true },
   namespaceColumn,
   { title: 'REASON', cell: view => summarizeProblems(view), sparse: true },

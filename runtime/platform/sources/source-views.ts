@@ -63,7 +63,7 @@ function statusOf(view: StateView, name: string, seen: LastPoll | undefined): So
     state: seen === undefined ? 'unknown' : seen.failure === undefined ? read : 'unreadable',
     ...(commit !== undefined && { commit }),
     ...(changedMs !== undefined && { changedAt: isoTime(changedMs) }),
-    ...(seen !== undefined && { lookedAt: isoTime(seen.atMs) }),
+    ...(seen !== undefined && { polledAt: isoTime(seen.atMs) }),
     ...(seen?.failure !== undefined && { failure: seen.failure }),
     documents: owned.map(([address, { file, commit: at }]) => ({ address, file, ...(at && { commit: at }) })),
     problems,

@@ -95,7 +95,7 @@ test('a remote repository is synced with its token, triggered by webhooks, and s
   t.is(partial.code, 8)
   t.regex(partial.out, /^invalid b.yaml:4: /)
 
-  const { lookedAt: _, ...before } = central.control.source('main').status
+  const { polledAt: _, ...before } = central.control.source('main').status
   await central.close()
   for (const secret of [TOKEN, BASIC, 'hook-secret']) t.deepEqual(filesWith(data, secret), [])
   host.isUp = false

@@ -10,7 +10,6 @@ import { SYNTAX_DEPTH_MAX } from '../../core/manifest/manifest-bounds.ts'
 import { MANIFEST_BODY_BYTES_MAX, SOURCES_MEDIA_TYPE } from '../../core/contract/rest-terms.ts'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import { YAML_TYPE } from './representations.ts'
-import { aliasAdder } from './add-aliases.ts'
 import { hashRequest } from './authenticate.ts'
 import { invalidRequest } from './error-handler.ts'
 import { SourcesReader } from './sources-reader.ts'
@@ -198,12 +197,7 @@ export function validateRequests(app: FastifyInstance, components: Readonly<Reco
     compileLazily(httpPart === 'body' ? ofBody : ofUrl, schema as object),
   )
   // Response schemas never filter a response, so that no field is dropped.
-  const addAliases = aliasAdder(components)
-  app.setSerializerCompiler(
-    ({ schema }) =>
-      data =>
-        JSON.stringify(addAliases(schema as Schema, data)),
-  )
+  app.setSerializerCompiler(() => data => JSON.stringify(data))
 }
 
 /** Compiles lazily, because compiling every schema dominates startup time and most routes are never called. */

@@ -11,7 +11,7 @@ function readerWho(reads: boolean): Reader {
 test('a cause is visible only with its reason', t => {
   const why = { reason: 'rejected: n1: no', cause: { code: 'rejected', nodes: [{ node: 'n1' }] } }
   const rollout = { ...why, waitsFor: 'app on n1 is unhealthy', waitCause: { code: 'blocked' } }
-  const group = { name: 'web', committed: null, held: [], ...why, wentBack: why, rollout }
+  const group = { name: 'web', committed: null, held: [], ...why, rolledBack: why, wentBack: why, rollout }
   const job = { id: 'j', plan: { steps: [] }, ...why, groups: [{ group: 'web', ...why }] }
   const causesFor = (reader: Reader): number => {
     const views = [
@@ -20,7 +20,7 @@ test('a cause is visible only with its reason', t => {
     ]
     return JSON.stringify(views).match(/"(?:cause|waitCause)"/g)?.length ?? 0
   }
-  t.is(causesFor(readerWho(true)), 6)
+  t.is(causesFor(readerWho(true)), 7)
   t.is(causesFor(readerWho(false)), 0)
 })
 

@@ -38,7 +38,7 @@ function withoutCauses<View extends object>(view: View): View {
 /** The paths that a group layers stay visible. Their versions and digests do not. */
 export function redactGroup(reader: Reader, group: GroupView): GroupView {
   if (reader.seesAll) return group
-  const { name, committed, candidate, previous, held, wentBack: rolledBack, rollout, waiting } = group
+  const { name, committed, candidate, previous, held, rolledBack, rollout, waiting } = group
   const visible = {
     ...group,
     committed: committed && redactRevision(reader, name, committed),
@@ -48,9 +48,10 @@ export function redactGroup(reader: Reader, group: GroupView): GroupView {
     ...(group.failure && { failure: redactFailure(reader, group.failure) }),
   }
   const isReader = reader.mayReadText(rolloutAddress(name, rolledBack?.revision ?? 0))
+  const redacted = rolledBack && !isReader && redactFields(rolledBack, 'reason')
   return {
     ...(reader.mayReadText(groupAddress(name)) ? visible : redactFields(visible, 'reason')),
-    ...(rolledBack && !isReader && { wentBack: redactFields(rolledBack, 'reason') }),
+    ...(redacted && { rolledBack: redacted, wentBack: redacted }),
     ...(group.failure && !reader.mayReadText(groupAddress(name)) && { failure: { summary: WITHHELD } }),
     ...(group.statuses && { statuses: group.statuses.map(one => redactStatus(reader, name, one)) }),
     ...(waiting && !reader.mayReadText(groupAddress(name)) && { waiting: redactFields(waiting, 'reason') }),
@@ -131,7 +132,7 @@ export function redactNode(reader: Reader, node: NodeView): NodeView {
 
 function withoutOutput<Process extends ProcessView>(process: Process): Process {
   return {
-    ...redactFields(process, 'said'),
+    ...redactFields(process, 'message'),
     ...(process.drifted && { drifted: [WITHHELD] }),
     ...(process.restartRequired && { restartRequired: [WITHHELD] }),
   }

@@ -45,10 +45,7 @@ export async function centralAnalytics(
     webhooks,
     store,
     onAttempt: outcome => metrics.count('konor_alert_deliveries_total', { outcome }),
-    onLost() {
-      metrics.count('konor_analytics_buckets_lost_total', {})
-      metrics.count('konor_analytics_stretches_lost_total', {})
-    },
+    onLost: () => metrics.count('konor_analytics_buckets_lost_total', {}),
     onStarted(fleet, analytics) {
       const countTotal = totalCounter(metrics)
       const stop = metrics.onScrape(() => {

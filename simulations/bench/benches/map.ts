@@ -22,7 +22,7 @@ export const mapBench: Bench = {
     await fleet.promote()
     const startMs = performance.now()
     let timeline: RolloutTimelineView
-    do timeline = await fleet.request<RolloutTimelineView>('GET', 'groups/checkout/revisions/2/course')
+    do timeline = await fleet.request<RolloutTimelineView>('GET', 'groups/checkout/revisions/2/timeline')
     while (timeline.isPartial)
     const timelineMs = performance.now() - startMs
     const browser = await chromium.launch({ executablePath: path, args: ['--no-sandbox'] })

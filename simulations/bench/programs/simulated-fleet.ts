@@ -173,7 +173,7 @@ export class SimulatedFleet {
   /** Requests the timeline of the rollout until it is complete, as the inspector does. */
   async timeline(): Promise<RolloutTimelineView> {
     for (;;) {
-      const answer = await this.central.http.send('GET', '/api/v1/groups/fleet/revisions/2/course')
+      const answer = await this.central.http.send('GET', '/api/v1/groups/fleet/revisions/2/timeline')
       const view = expectStatus(answer, 200) as RolloutTimelineView
       if (view.unknown !== undefined) throw new Error(view.unknown)
       if (view.isPartial !== true) return view

@@ -25,8 +25,6 @@ export interface RehearseFlags {
   readonly policy?: string
   readonly faults?: string
   readonly inject?: readonly string[]
-  /** Deprecated name of `inject`. */
-  readonly strike?: readonly string[]
   readonly reject?: string
   readonly slow?: string
   readonly jobs?: string
@@ -67,7 +65,7 @@ export function readRehearseFlags(flags: RehearseFlags): RehearseOptions {
   const count = parseInteger('--seeds', flags.seeds ?? String(SEEDS_DEFAULT), 1, REHEARSAL_SEEDS_MAX)
   const slow = parseQuantileTime('--slow', flags.slow ?? SLOW_DEFAULT)
   if (slow.quantile !== 0.99) throw usageError('--slow', 'p99=DURATION, such as p99=5s', flags.slow ?? '')
-  const injected = [...(flags.inject ?? []), ...(flags.strike ?? [])].map(parseInjectedFault)
+  const injected = (flags.inject ?? []).map(parseInjectedFault)
   if (injected.length > INJECTED_FAULTS_MAX)
     throw usageError('--inject', `at most ${INJECTED_FAULTS_MAX}`, String(injected.length))
   return {

@@ -39,25 +39,16 @@ test('the first line lists all options of a run in the form that --set accepts',
   t.is(readOption('faults=crash+weather'), undefined)
 })
 
-test('--trace and --set operations= also work under their deprecated names, which help hides', async t => {
-  const home = tempDir(t)
-  const run = (...flags: string[]) =>
-    runKonor(home, ['simulate', '--seed', '3', ...flags, 'faults=none', 'nodes=2'])
-  const [current, deprecated, help] = await Promise.all([
-    run('--trace', '--set', 'operations=change', 'operationCount=1'),
-    run('--story', '--set', 'deeds=change', 'deedCount=1'),
-    runKonor(home, ['simulate', '--help']),
-  ])
-  t.is(current.code, 0, current.err)
-  t.regex(current.out, / operations=change /)
-  t.regex(current.out, / operationCount=1 /)
-  t.regex(current.out, / d1: /, 'the trace is printed')
-  t.is(deprecated.out, current.out)
-  t.regex(help.out, /--trace/)
-  t.notRegex(help.out, /--story|deeds/)
+test('--trace prints the operations that --set chose', async t => {
+  const options = ['operations=change', 'operationCount=1', 'faults=none', 'nodes=2']
+  const run = await runKonor(tempDir(t), ['simulate', '--seed', '3', '--trace', '--set', ...options])
+  t.is(run.code, 0, run.err)
+  t.regex(run.out, / operations=change /)
+  t.regex(run.out, / operationCount=1 /)
+  t.regex(run.out, / d1: /, 'the trace is printed')
 })
 
-test('renamed options, faults and operations are accepted under both names, and shown under the new one', t => {
+test('--set accepts the names that the output shows, and not their JSON names', t => {
   const names = [
     ['faultPhaseMs=5', 'stormMs=5'],
     ['timeoutDivisor=3', 'haste=3'],
@@ -65,10 +56,9 @@ test('renamed options, faults and operations are accepted under both names, and 
     ['faults=crash+exit-on-change+corrupt-bundles', 'faults=crash+parting+spoilt-bundles'],
     ['operations=change+duplicate-request', 'operations=change+twice'],
   ] as const
-  for (const [current, deprecated] of names) {
-    t.truthy(readOption(current))
-    t.deepEqual(readOption(deprecated), readOption(current))
-    t.true(renderRunIdentity('c', optionsOfSeed(3, readOption(deprecated))).includes(` ${current} `), current)
+  for (const [shown, inJson] of names) {
+    t.true(renderRunIdentity('c', optionsOfSeed(3, readOption(shown))).includes(` ${shown} `), shown)
+    t.is(readOption(inJson), undefined)
   }
 })
 

@@ -57,7 +57,7 @@ export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
 /** Returns the distinct warnings of running processes. */
 export function processWarnings(processes: readonly ProcessView[] = []): readonly string[] {
   const warning = processes.filter(({ cause }) => cause?.code === 'process-warning')
-  return [...new Set(warning.flatMap(one => one.said?.replace(/^warning: /, '') ?? []))]
+  return [...new Set(warning.flatMap(one => one.message?.replace(/^warning: /, '') ?? []))]
 }
 
 function processStateOf(one: ProcessView): string {
@@ -71,7 +71,7 @@ export const processColumns: readonly Column<ProcessView>[] = [
   { title: 'STATE', cell: one => processStateOf(one) },
   { title: 'REVISION', cell: one => one.revision },
   { title: 'SINCE', age: 'SINCE', cell: one => one.since },
-  { title: 'MESSAGE', cell: one => one.said },
+  { title: 'MESSAGE', cell: one => one.message },
   { title: 'DRIFTED', cell: one => one.drifted?.join(', ') },
   { title: 'INSTANCE', cell: one => one.instance, wide: true },
   { title: 'RESTARTS', cell: one => one.restarts },

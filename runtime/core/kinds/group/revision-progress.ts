@@ -33,7 +33,7 @@ export function revisionProgressOf({
 export function describeUnhealthyProcess(processes: readonly ProcessView[] = []): string | undefined {
   const one = processes.find(each => each.state !== 'running' || isUnhealthy(each))
   if (one === undefined) return restartsOf(processes) ?? waitOf(processes)
-  const { process, instance, state, said: message } = one
+  const { process, instance, state, message } = one
   const what = state === 'gone' && instance === '' ? 'is not running' : STATE_DESCRIPTIONS[state]
   return [
     `${process} ${isUnhealthy(one) ? 'is unhealthy' : what}`,
@@ -55,7 +55,7 @@ function restartsOf(processes: readonly ProcessView[]): string | undefined {
 /** Describes the first running process that reports a wait, for example for its secret store. */
 function waitOf(processes: readonly ProcessView[]): string | undefined {
   const one = processes.find(({ cause }) => cause?.code === 'process-waiting')
-  return one && `${one.process} is ${one.said}`
+  return one && `${one.process} is ${one.message}`
 }
 
 /** Whether a process is connected, but waits for its secrets and so has never received any values. */

@@ -97,10 +97,10 @@ test('state IDs, millisecond delays and combined guards behave as in XState', as
   const stepLists = [
     [{ when: 'all nodes apply it', then: 'it commits' }],
     [
-      { when: '9m pass', then: 'it goes on' },
-      { when: '1m pass', then: 'it goes back' },
+      { when: '9m pass', then: 'it continues' },
+      { when: '1m pass', then: 'it rolls back' },
     ],
-    [{ when: ['n1 rejects it', 'n2 applies it', 'n3 applies it'], then: 'it goes on' }],
+    [{ when: ['n1 rejects it', 'n2 applies it', 'n3 applies it'], then: 'it continues' }],
   ]
   const scenarios = stepLists.map(steps => ({ name: 'story', given: 3, steps }))
   const results = await runScenarios({ ...read(JSON.stringify(EXPORTED)), scenarios }, async () => {})

@@ -26,7 +26,7 @@ test('keeping the running version releases the held path without waves or bakes'
   await core.quiet()
   t.is(reads.job(id).state, 'succeeded')
   const after = reads.group('web')
-  t.deepEqual([after.held, after.wentBack, after.policy], [[], undefined, 'mine'])
+  t.deepEqual([after.held, after.rolledBack, after.policy], [[], undefined, 'mine'])
   t.is(after.committed?.digest, before.committed?.digest)
   await core.stop()
 })

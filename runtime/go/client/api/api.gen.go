@@ -712,132 +712,6 @@ func (e GetFlagsAnswerItemsGroupsStatus) Valid() bool {
 	}
 }
 
-// Defines values for GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsFor.
-const (
-	GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsForBake   GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsFor = "bake"
-	GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsForPerson GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsFor = "person"
-)
-
-// Valid indicates whether the value is a known member of the GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsFor enum.
-func (e GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsFor) Valid() bool {
-	switch e {
-	case GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsForBake:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsForPerson:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs.
-const (
-	GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsAbsent        GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs = "absent"
-	GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsAlive         GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs = "alive"
-	GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsApplied       GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs = "applied"
-	GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsDraining      GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs = "draining"
-	GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsGone          GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs = "gone"
-	GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsHasIt         GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs = "has it"
-	GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsLeft          GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs = "left"
-	GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsNotOfferedYet GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs = "not offered yet"
-	GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsOffered       GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs = "offered"
-	GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsOffline       GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs = "offline"
-	GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsRefused       GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs = "refused"
-	GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsStale         GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs = "stale"
-	GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsStored        GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs = "stored"
-	GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsSuspect       GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs = "suspect"
-)
-
-// Valid indicates whether the value is a known member of the GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs enum.
-func (e GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs) Valid() bool {
-	switch e {
-	case GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsAbsent:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsAlive:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsApplied:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsDraining:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsGone:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsHasIt:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsLeft:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsNotOfferedYet:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsOffered:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsOffline:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsRefused:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsStale:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsStored:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIsSuspect:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs.
-const (
-	GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsAbsent        GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs = "absent"
-	GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsAlive         GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs = "alive"
-	GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsApplied       GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs = "applied"
-	GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsDraining      GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs = "draining"
-	GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsGone          GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs = "gone"
-	GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsHasIt         GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs = "has it"
-	GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsLeft          GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs = "left"
-	GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsNotOfferedYet GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs = "not offered yet"
-	GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsOffered       GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs = "offered"
-	GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsOffline       GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs = "offline"
-	GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsRefused       GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs = "refused"
-	GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsStale         GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs = "stale"
-	GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsStored        GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs = "stored"
-	GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsSuspect       GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs = "suspect"
-)
-
-// Valid indicates whether the value is a known member of the GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs enum.
-func (e GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs) Valid() bool {
-	switch e {
-	case GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsAbsent:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsAlive:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsApplied:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsDraining:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsGone:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsHasIt:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsLeft:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsNotOfferedYet:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsOffered:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsOffline:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsRefused:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsStale:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsStored:
-		return true
-	case GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIsSuspect:
-		return true
-	default:
-		return false
-	}
-}
-
 // Defines values for GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsFor.
 const (
 	GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsForBake   GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsFor = "bake"
@@ -1075,60 +949,6 @@ func (e GetNeedsAnswerItemsKind) Valid() bool {
 	case GetNeedsAnswerItemsKindUpgradeWaits:
 		return true
 	case GetNeedsAnswerItemsKindWentBack:
-		return true
-	default:
-		return false
-	}
-}
-
-// Defines values for GetNodeMapAnswerPartsStandingsIs.
-const (
-	GetNodeMapAnswerPartsStandingsIsAbsent        GetNodeMapAnswerPartsStandingsIs = "absent"
-	GetNodeMapAnswerPartsStandingsIsAlive         GetNodeMapAnswerPartsStandingsIs = "alive"
-	GetNodeMapAnswerPartsStandingsIsApplied       GetNodeMapAnswerPartsStandingsIs = "applied"
-	GetNodeMapAnswerPartsStandingsIsDraining      GetNodeMapAnswerPartsStandingsIs = "draining"
-	GetNodeMapAnswerPartsStandingsIsGone          GetNodeMapAnswerPartsStandingsIs = "gone"
-	GetNodeMapAnswerPartsStandingsIsHasIt         GetNodeMapAnswerPartsStandingsIs = "has it"
-	GetNodeMapAnswerPartsStandingsIsLeft          GetNodeMapAnswerPartsStandingsIs = "left"
-	GetNodeMapAnswerPartsStandingsIsNotOfferedYet GetNodeMapAnswerPartsStandingsIs = "not offered yet"
-	GetNodeMapAnswerPartsStandingsIsOffered       GetNodeMapAnswerPartsStandingsIs = "offered"
-	GetNodeMapAnswerPartsStandingsIsOffline       GetNodeMapAnswerPartsStandingsIs = "offline"
-	GetNodeMapAnswerPartsStandingsIsRefused       GetNodeMapAnswerPartsStandingsIs = "refused"
-	GetNodeMapAnswerPartsStandingsIsStale         GetNodeMapAnswerPartsStandingsIs = "stale"
-	GetNodeMapAnswerPartsStandingsIsStored        GetNodeMapAnswerPartsStandingsIs = "stored"
-	GetNodeMapAnswerPartsStandingsIsSuspect       GetNodeMapAnswerPartsStandingsIs = "suspect"
-)
-
-// Valid indicates whether the value is a known member of the GetNodeMapAnswerPartsStandingsIs enum.
-func (e GetNodeMapAnswerPartsStandingsIs) Valid() bool {
-	switch e {
-	case GetNodeMapAnswerPartsStandingsIsAbsent:
-		return true
-	case GetNodeMapAnswerPartsStandingsIsAlive:
-		return true
-	case GetNodeMapAnswerPartsStandingsIsApplied:
-		return true
-	case GetNodeMapAnswerPartsStandingsIsDraining:
-		return true
-	case GetNodeMapAnswerPartsStandingsIsGone:
-		return true
-	case GetNodeMapAnswerPartsStandingsIsHasIt:
-		return true
-	case GetNodeMapAnswerPartsStandingsIsLeft:
-		return true
-	case GetNodeMapAnswerPartsStandingsIsNotOfferedYet:
-		return true
-	case GetNodeMapAnswerPartsStandingsIsOffered:
-		return true
-	case GetNodeMapAnswerPartsStandingsIsOffline:
-		return true
-	case GetNodeMapAnswerPartsStandingsIsRefused:
-		return true
-	case GetNodeMapAnswerPartsStandingsIsStale:
-		return true
-	case GetNodeMapAnswerPartsStandingsIsStored:
-		return true
-	case GetNodeMapAnswerPartsStandingsIsSuspect:
 		return true
 	default:
 		return false
@@ -3354,12 +3174,8 @@ type App struct {
 	// Applied the running commit
 	Applied *string `json:"applied"`
 
-	// HeardAt Use `lastSeenAt`.
-	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-	HeardAt time.Time `json:"heardAt"`
-
 	// LastSeenAt ISO 8601, UTC
-	LastSeenAt *time.Time  `json:"lastSeenAt,omitempty"`
+	LastSeenAt time.Time   `json:"lastSeenAt"`
 	Liveness   AppLiveness `json:"liveness"`
 	Name       string      `json:"name"`
 	Node       string      `json:"node"`
@@ -3704,20 +3520,12 @@ type Deployment struct {
 	Labels map[string]string `json:"labels"`
 
 	// Latest the latest version of the offer
-	Latest int64 `json:"latest"`
-
-	// LookedAt Use `driftCheckedAt`.
-	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-	LookedAt *time.Time `json:"lookedAt,omitempty"`
-	Needs    []string   `json:"needs"`
+	Latest int64    `json:"latest"`
+	Needs  []string `json:"needs"`
 
 	// NextDriftCheckAt when the next drift check is due. Omitted if none is scheduled
 	NextDriftCheckAt *time.Time `json:"nextDriftCheckAt,omitempty"`
-
-	// NextLookAt Use `nextDriftCheckAt`.
-	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-	NextLookAt *time.Time `json:"nextLookAt,omitempty"`
-	Notes      []struct {
+	Notes            []struct {
 		Address       *string             `json:"address,omitempty"`
 		Kind          DeploymentNotesKind `json:"kind"`
 		NeedsApproval *bool               `json:"needsApproval,omitempty"`
@@ -3769,10 +3577,6 @@ type Deployment struct {
 		Address string                  `json:"address"`
 		Why     *string                 `json:"why,omitempty"`
 	} `json:"unknown,omitempty"`
-
-	// Unlooked Use `driftCheckError`.
-	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-	Unlooked *string `json:"unlooked,omitempty"`
 
 	// UpdatedAt ISO 8601, UTC
 	UpdatedAt time.Time          `json:"updatedAt"`
@@ -4260,145 +4064,6 @@ type GetGitopsStatusAnswer struct {
 	Sources []Source `json:"sources"`
 }
 
-// GetGroupsNameRevisionsRevisionCourseAnswer defines model for GetGroupsNameRevisionsRevisionCourseAnswer.
-type GetGroupsNameRevisionsRevisionCourseAnswer struct {
-	Checks []struct {
-		// At ISO 8601, UTC
-		At       time.Time `json:"at"`
-		Findings []string  `json:"findings"`
-
-		// IsUnjudged true if the verdict is `passed` only because there was no health check, or too few requests to judge
-		IsUnjudged *bool  `json:"isUnjudged,omitempty"`
-		Seq        int64  `json:"seq"`
-		Verdict    string `json:"verdict"`
-	} `json:"checks"`
-	Decisions []struct {
-		Action string `json:"action"`
-
-		// At ISO 8601, UTC
-		At time.Time `json:"at"`
-
-		// By a caller, or `policy/NAME`
-		By     *string `json:"by,omitempty"`
-		Detail *string `json:"detail,omitempty"`
-		Seq    int64   `json:"seq"`
-	} `json:"decisions"`
-
-	// EndedAt ISO 8601, UTC
-	EndedAt *time.Time `json:"endedAt,omitempty"`
-	Group   string     `json:"group"`
-
-	// IsHarmed true if the change harmed the nodes that applied it. Omitted for a past position
-	IsHarmed *bool `json:"isHarmed,omitempty"`
-
-	// IsPartial true if central is still reading the journal. Repeat the request for the rest
-	IsPartial *bool  `json:"isPartial,omitempty"`
-	IsUndone  *bool  `json:"isUndone,omitempty"`
-	LeftOut   *int64 `json:"leftOut,omitempty"`
-	Phases    []struct {
-		// At ISO 8601, UTC
-		At    time.Time `json:"at"`
-		Seq   int64     `json:"seq"`
-		State string    `json:"state"`
-
-		// Until ISO 8601, UTC
-		Until    *time.Time                                                `json:"until,omitempty"`
-		WaitsFor *GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsFor `json:"waitsFor,omitempty"`
-	} `json:"phases"`
-
-	// Refusals describes refusals that did not stop the change. Omitted if the caller may not read reasons
-	Refusals *string `json:"refusals,omitempty"`
-
-	// Requests samples of the counted requests, oldest first. Omitted if the caller may not read reasons
-	Requests []struct {
-		// At ISO 8601, UTC
-		At time.Time `json:"at"`
-
-		// Changed the requests of the nodes that the wave added
-		Changed struct {
-			Failed  int64  `json:"failed"`
-			Refused *int64 `json:"refused,omitempty"`
-			Total   int64  `json:"total"`
-		} `json:"changed"`
-
-		// MedianMs the median duration of the successes on each side, if its processes report durations
-		MedianMs *struct {
-			Changed   *int64 `json:"changed,omitempty"`
-			Unchanged *int64 `json:"unchanged,omitempty"`
-		} `json:"medianMs,omitempty"`
-		Seq int64 `json:"seq"`
-
-		// Unchanged the requests of the nodes without the change
-		Unchanged struct {
-			Failed  int64  `json:"failed"`
-			Refused *int64 `json:"refused,omitempty"`
-			Total   int64  `json:"total"`
-		} `json:"unchanged"`
-		Wave int64 `json:"wave"`
-	} `json:"requests,omitempty"`
-	Revision int64 `json:"revision"`
-
-	// Slowness describes slow answers that did not stop the change. Omitted like `refusals`
-	Slowness *string `json:"slowness,omitempty"`
-
-	// StoppedWork describes stopped work that did not stop the change. Omitted like `refusals`
-	StoppedWork *string `json:"stoppedWork,omitempty"`
-
-	// Unknown why the timeline is missing or incomplete
-	Unknown *string `json:"unknown,omitempty"`
-
-	// UpTo ISO 8601, UTC
-	UpTo  *time.Time `json:"upTo,omitempty"`
-	Waves []struct {
-		Counts []struct {
-			// At ISO 8601, UTC
-			At    time.Time        `json:"at"`
-			Nodes map[string]int64 `json:"nodes"`
-		} `json:"counts"`
-
-		// Nodes the number of nodes that this wave adds
-		Nodes int64 `json:"nodes"`
-
-		// OfferedAt omitted until the wave starts
-		OfferedAt *time.Time `json:"offeredAt,omitempty"`
-		Target    string     `json:"target"`
-		Troubled  int64      `json:"troubled"`
-
-		// Ways the timeline of each node in a small wave, or of a sample in a large wave, problem nodes first
-		Ways []struct {
-			Node  string `json:"node"`
-			Steps []struct {
-				// At ISO 8601, UTC
-				At time.Time `json:"at"`
-
-				// Is `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
-				Is     GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs `json:"is"`
-				Reason *string                                                    `json:"reason,omitempty"`
-			} `json:"steps"`
-		} `json:"ways"`
-	} `json:"waves"`
-	Way *struct {
-		Node  string `json:"node"`
-		Steps []struct {
-			// At ISO 8601, UTC
-			At time.Time `json:"at"`
-
-			// Is `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
-			Is     GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs `json:"is"`
-			Reason *string                                              `json:"reason,omitempty"`
-		} `json:"steps"`
-	} `json:"way,omitempty"`
-}
-
-// GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsFor defines model for GetGroupsNameRevisionsRevisionCourseAnswer.Phases.WaitsFor.
-type GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsFor string
-
-// GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
-type GetGroupsNameRevisionsRevisionCourseAnswerWavesWaysStepsIs string
-
-// GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
-type GetGroupsNameRevisionsRevisionCourseAnswerWayStepsIs string
-
 // GetGroupsNameRevisionsRevisionTimelineAnswer defines model for GetGroupsNameRevisionsRevisionTimelineAnswer.
 type GetGroupsNameRevisionsRevisionTimelineAnswer struct {
 	Checks []struct {
@@ -4680,27 +4345,16 @@ type GetNodeMapAnswer struct {
 	Counts  map[string]int64 `json:"counts"`
 	LeftOut *int64           `json:"leftOut,omitempty"`
 	Parts   []struct {
-		Harmed []string `json:"harmed,omitempty"`
-
-		// Standings Use `statuses`.
-		// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-		Standings []struct {
-			// Is `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
-			Is    GetNodeMapAnswerPartsStandingsIs `json:"is"`
-			Nodes []string                         `json:"nodes"`
-		} `json:"standings"`
+		Harmed   []string `json:"harmed,omitempty"`
 		Statuses []struct {
 			// Is `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
 			Is    GetNodeMapAnswerPartsStatusesIs `json:"is"`
 			Nodes []string                        `json:"nodes"`
-		} `json:"statuses,omitempty"`
+		} `json:"statuses"`
 		Title string `json:"title"`
 	} `json:"parts"`
 	Revision *int64 `json:"revision,omitempty"`
 }
-
-// GetNodeMapAnswerPartsStandingsIs `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
-type GetNodeMapAnswerPartsStandingsIs string
 
 // GetNodeMapAnswerPartsStatusesIs `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it
 type GetNodeMapAnswerPartsStatusesIs string
@@ -5271,10 +4925,6 @@ type GroupNode struct {
 		// Restarts how many times the process restarted on the candidate
 		Restarts *int64 `json:"restarts,omitempty"`
 		Revision *int64 `json:"revision"`
-
-		// Said Use `message`.
-		// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-		Said *string `json:"said,omitempty"`
 
 		// Since ISO 8601, UTC
 		Since time.Time               `json:"since"`
@@ -5892,10 +5542,6 @@ type Node struct {
 		Restarts *int64 `json:"restarts,omitempty"`
 		Revision *int64 `json:"revision"`
 
-		// Said Use `message`.
-		// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-		Said *string `json:"said,omitempty"`
-
 		// Since ISO 8601, UTC
 		Since time.Time          `json:"since"`
 		State NodeProcessesState `json:"state"`
@@ -5940,19 +5586,7 @@ type NodeHealth struct {
 	Alerts             []Alert  `json:"alerts"`
 	CentralRoundTripMs *float64 `json:"centralRoundTripMs,omitempty"`
 	CPUShare           *float64 `json:"cpuShare,omitempty"`
-
-	// HeardAt Use `lastSeenAt`.
-	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-	HeardAt *time.Time `json:"heardAt,omitempty"`
-
-	// HeardByGossipAt Use `lastSeenByGossipAt`.
-	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-	HeardByGossipAt *time.Time `json:"heardByGossipAt,omitempty"`
-
-	// HeardByLinkAt Use `lastSeenByLinkAt`.
-	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-	HeardByLinkAt *time.Time `json:"heardByLinkAt,omitempty"`
-	History       struct {
+	History            struct {
 		Buckets []struct {
 			// At ISO 8601, UTC
 			At                 time.Time `json:"at"`
@@ -6136,10 +5770,6 @@ type Offer struct {
 	Form   map[string]any    `json:"form,omitempty"`
 	Kind   string            `json:"kind"`
 	Labels map[string]string `json:"labels"`
-
-	// LookEvery Use `driftCheckInterval`.
-	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-	LookEvery *string `json:"lookEvery,omitempty"`
 
 	// Modes file modes by path
 	Modes map[string]string `json:"modes,omitempty"`
@@ -7896,10 +7526,6 @@ type Source struct {
 			Reason  string `json:"reason"`
 		} `json:"kept"`
 
-		// LookedAt Use `polledAt`.
-		// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-		LookedAt *time.Time `json:"lookedAt,omitempty"`
-
 		// PolledAt when this central last polled the source
 		PolledAt *time.Time `json:"polledAt,omitempty"`
 		Problems []struct {
@@ -8206,18 +7832,6 @@ type VersionSharePage struct {
 type Vitals struct {
 	CentralRoundTripMs *float64 `json:"centralRoundTripMs,omitempty"`
 	CPUShare           *float64 `json:"cpuShare,omitempty"`
-
-	// HeardAt Use `lastSeenAt`.
-	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-	HeardAt *time.Time `json:"heardAt,omitempty"`
-
-	// HeardByGossipAt Use `lastSeenByGossipAt`.
-	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-	HeardByGossipAt *time.Time `json:"heardByGossipAt,omitempty"`
-
-	// HeardByLinkAt Use `lastSeenByLinkAt`.
-	// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-	HeardByLinkAt *time.Time `json:"heardByLinkAt,omitempty"`
 
 	// LastSeenAt ISO 8601, UTC
 	LastSeenAt *time.Time `json:"lastSeenAt,omitempty"`
@@ -9792,21 +9406,6 @@ type GetGroupsNameRevisionsParams struct {
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
 	// At return the state as of this journal sequence number, by replaying the journal
-	At *int64 `form:"at,omitempty" json:"at,omitempty"`
-}
-
-// GetGroupsNameRevisionsRevisionCourseParams defines parameters for GetGroupsNameRevisionsRevisionCourse.
-type GetGroupsNameRevisionsRevisionCourseParams struct {
-	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
-	Index *string `form:"index,omitempty" json:"index,omitempty"`
-
-	// Fresh perform a linearizable read
-	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
-
-	// Node a node whose timeline is returned in `way`
-	Node *string `form:"node,omitempty" json:"node,omitempty"`
-
-	// At include only records up to this journal sequence number
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
@@ -13774,13 +13373,6 @@ type ClientInterface interface {
 	// Corresponds with GET /api/v1/groups/{name}/revisions (the `GetGroupsNameRevisions` operationId).
 	GetGroupsNameRevisions(ctx context.Context, name string, params *GetGroupsNameRevisionsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroupsNameRevisionsRevisionCourse Get the rollout timeline of a revision: waves, nodes, checks and decisions
-	//
-	// Corresponds with GET /api/v1/groups/{name}/revisions/{revision}/course (the `GetGroupsNameRevisionsRevisionCourse` operationId).
-	//
-	// Deprecated: this operation has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-	GetGroupsNameRevisionsRevisionCourse(ctx context.Context, name string, revision int64, params *GetGroupsNameRevisionsRevisionCourseParams, reqEditors ...RequestEditorFn) (*http.Response, error)
-
 	// GetGroupsNameRevisionsRevisionTimeline Get the rollout timeline of a revision: waves, nodes, checks and decisions
 	//
 	// Corresponds with GET /api/v1/groups/{name}/revisions/{revision}/timeline (the `GetGroupsNameRevisionsRevisionTimeline` operationId).
@@ -16225,22 +15817,6 @@ func (c *Client) GetGroupsNameNodes(ctx context.Context, name string, params *Ge
 // Corresponds with GET /api/v1/groups/{name}/revisions (the `GetGroupsNameRevisions` operationId).
 func (c *Client) GetGroupsNameRevisions(ctx context.Context, name string, params *GetGroupsNameRevisionsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetGroupsNameRevisionsRequest(c.Server, name, params)
-	if err != nil {
-		return nil, err
-	}
-	req = req.WithContext(ctx)
-	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
-		return nil, err
-	}
-	return c.Client.Do(req)
-}
-
-// GetGroupsNameRevisionsRevisionCourse Get the rollout timeline of a revision: waves, nodes, checks and decisions
-//
-// Corresponds with GET /api/v1/groups/{name}/revisions/{revision}/course (the `GetGroupsNameRevisionsRevisionCourse` operationId).
-// Deprecated: this operation has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-func (c *Client) GetGroupsNameRevisionsRevisionCourse(ctx context.Context, name string, revision int64, params *GetGroupsNameRevisionsRevisionCourseParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
-	req, err := NewGetGroupsNameRevisionsRevisionCourseRequest(c.Server, name, revision, params)
 	if err != nil {
 		return nil, err
 	}
@@ -27582,110 +27158,6 @@ func NewGetGroupsNameRevisionsRequest(server string, name string, params *GetGro
 		if params.Cursor != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "cursor", *params.Cursor, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.At != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "at", *params.At, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if encoded := queryValues.Encode(); encoded != "" {
-			rawQueryFragments = append(rawQueryFragments, encoded)
-		}
-		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
-	}
-
-	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
-	if err != nil {
-		return nil, err
-	}
-
-	return req, nil
-}
-
-// NewGetGroupsNameRevisionsRevisionCourseRequest constructs an http.Request for the GetGroupsNameRevisionsRevisionCourse method
-func NewGetGroupsNameRevisionsRevisionCourseRequest(server string, name string, revision int64, params *GetGroupsNameRevisionsRevisionCourseParams) (*http.Request, error) {
-	var err error
-
-	var pathParam0 string
-
-	pathParam0, err = pathSegment("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	var pathParam1 string
-
-	pathParam1, err = pathSegment("simple", false, "revision", revision, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "integer", Format: ""})
-	if err != nil {
-		return nil, err
-	}
-
-	serverURL, err := url.Parse(server)
-	if err != nil {
-		return nil, err
-	}
-
-	operationPath := "/api/v1/groups/" + pathParam0 + "/revisions/" + pathParam1 + "/course"
-	if operationPath[0] == '/' {
-		operationPath = "." + operationPath
-	}
-
-	queryURL, err := serverURL.Parse(operationPath)
-	if err != nil {
-		return nil, err
-	}
-
-	if params != nil {
-		// queryValues collects non-styled parameters (passthrough, JSON)
-		// that are safe to round-trip through url.Values.Encode().
-		queryValues := queryURL.Query()
-		// rawQueryFragments collects pre-encoded query fragments from
-		// styled parameters, preserving literal commas as delimiters
-		// per the OpenAPI spec (e.g. "color=blue,black,brown").
-		var rawQueryFragments []string
-
-		if params.Index != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Fresh != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
-				return nil, err
-			} else {
-				for _, qp := range strings.Split(queryFrag, "&") {
-					rawQueryFragments = append(rawQueryFragments, qp)
-				}
-			}
-
-		}
-
-		if params.Node != nil {
-
-			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "node", *params.Node, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -40651,15 +40123,6 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /api/v1/groups/{name}/revisions (the `GetGroupsNameRevisions` operationId).
 	GetGroupsNameRevisionsWithResponse(ctx context.Context, name string, params *GetGroupsNameRevisionsParams, reqEditors ...RequestEditorFn) (*GetGroupsNameRevisionsResponse, error)
 
-	// GetGroupsNameRevisionsRevisionCourseWithResponse Get the rollout timeline of a revision: waves, nodes, checks and decisions
-	//
-	// Returns a wrapper object for the known response body format(s).
-	//
-	// Corresponds with GET /api/v1/groups/{name}/revisions/{revision}/course (the `GetGroupsNameRevisionsRevisionCourse` operationId).
-	//
-	// Deprecated: this operation has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-	GetGroupsNameRevisionsRevisionCourseWithResponse(ctx context.Context, name string, revision int64, params *GetGroupsNameRevisionsRevisionCourseParams, reqEditors ...RequestEditorFn) (*GetGroupsNameRevisionsRevisionCourseResponse, error)
-
 	// GetGroupsNameRevisionsRevisionTimelineWithResponse Get the rollout timeline of a revision: waves, nodes, checks and decisions
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -45151,46 +44614,6 @@ func (r GetGroupsNameRevisionsResponse) Status() string {
 
 // StatusCode returns HTTPResponse.StatusCode
 func (r GetGroupsNameRevisionsResponse) StatusCode() int {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.StatusCode
-	}
-	return 0
-}
-
-// GetGroupsNameRevisionsRevisionCourseResponse200Headers the declared response headers of an HTTP 200 response for GetGroupsNameRevisionsRevisionCourse
-type GetGroupsNameRevisionsRevisionCourseResponse200Headers struct {
-	KonorIndex *string
-}
-
-// GetGroupsNameRevisionsRevisionCourseResponseDefaultHeaders the declared response headers of an HTTP default response for GetGroupsNameRevisionsRevisionCourse
-type GetGroupsNameRevisionsRevisionCourseResponseDefaultHeaders struct {
-	KonorIndex *string
-	RetryAfter *string
-}
-
-type GetGroupsNameRevisionsRevisionCourseResponse struct {
-	Body         []byte
-	HTTPResponse *http.Response
-	// JSON200 the response for an HTTP 200 `application/json` response
-	JSON200 *GetGroupsNameRevisionsRevisionCourseAnswer
-	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
-	ApplicationProblemJSONDefault *Problem
-	// Headers200 the parsed response headers for an HTTP 200 response
-	Headers200 *GetGroupsNameRevisionsRevisionCourseResponse200Headers
-	// HeadersDefault the parsed response headers for an HTTP default response
-	HeadersDefault *GetGroupsNameRevisionsRevisionCourseResponseDefaultHeaders
-}
-
-// Status returns HTTPResponse.Status
-func (r GetGroupsNameRevisionsRevisionCourseResponse) Status() string {
-	if r.HTTPResponse != nil {
-		return r.HTTPResponse.Status
-	}
-	return http.StatusText(0)
-}
-
-// StatusCode returns HTTPResponse.StatusCode
-func (r GetGroupsNameRevisionsRevisionCourseResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -51563,21 +50986,6 @@ func (c *ClientWithResponses) GetGroupsNameRevisionsWithResponse(ctx context.Con
 		return nil, err
 	}
 	return ParseGetGroupsNameRevisionsResponse(rsp)
-}
-
-// GetGroupsNameRevisionsRevisionCourseWithResponse Get the rollout timeline of a revision: waves, nodes, checks and decisions
-//
-// Returns a wrapper object for the known response body format(s).
-//
-// Corresponds with GET /api/v1/groups/{name}/revisions/{revision}/course (the `GetGroupsNameRevisionsRevisionCourse` operationId).
-//
-// Deprecated: this operation has been marked as deprecated upstream, but no `x-deprecated-reason` was set
-func (c *ClientWithResponses) GetGroupsNameRevisionsRevisionCourseWithResponse(ctx context.Context, name string, revision int64, params *GetGroupsNameRevisionsRevisionCourseParams, reqEditors ...RequestEditorFn) (*GetGroupsNameRevisionsRevisionCourseResponse, error) {
-	rsp, err := c.GetGroupsNameRevisionsRevisionCourse(ctx, name, revision, params, reqEditors...)
-	if err != nil {
-		return nil, err
-	}
-	return ParseGetGroupsNameRevisionsRevisionCourseResponse(rsp)
 }
 
 // GetGroupsNameRevisionsRevisionTimelineWithResponse Get the rollout timeline of a revision: waves, nodes, checks and decisions
@@ -59595,69 +59003,6 @@ func ParseGetGroupsNameRevisionsResponse(rsp *http.Response) (*GetGroupsNameRevi
 		response.Headers200 = &headers
 	case true:
 		var headers GetGroupsNameRevisionsResponseDefaultHeaders
-		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.KonorIndex = &value
-		}
-		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.RetryAfter = &value
-		}
-		response.HeadersDefault = &headers
-	}
-
-	return response, nil
-}
-
-// ParseGetGroupsNameRevisionsRevisionCourseResponse parses an HTTP response from a GetGroupsNameRevisionsRevisionCourseWithResponse call
-func ParseGetGroupsNameRevisionsRevisionCourseResponse(rsp *http.Response) (*GetGroupsNameRevisionsRevisionCourseResponse, error) {
-	bodyBytes, err := io.ReadAll(rsp.Body)
-	defer func() { _ = rsp.Body.Close() }()
-	if err != nil {
-		return nil, err
-	}
-
-	response := &GetGroupsNameRevisionsRevisionCourseResponse{
-		Body:         bodyBytes,
-		HTTPResponse: rsp,
-	}
-
-	switch {
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
-		var dest GetGroupsNameRevisionsRevisionCourseAnswer
-		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.JSON200 = &dest
-
-	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
-		var dest Problem
-		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
-			return nil, err
-		}
-		response.ApplicationProblemJSONDefault = &dest
-
-	}
-
-	switch {
-	case rsp.StatusCode == 200:
-		var headers GetGroupsNameRevisionsRevisionCourseResponse200Headers
-		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
-			var value string
-			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
-				return nil, err
-			}
-			headers.KonorIndex = &value
-		}
-		response.Headers200 = &headers
-	case true:
-		var headers GetGroupsNameRevisionsRevisionCourseResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

@@ -73,7 +73,7 @@ function AppDetails({ name }: { readonly name: string }) {
           </p>
           <p>
             Running commit: {commitText(found.applied)}. Desired commit: {commitText(found.wanted)}. Last
-            report: <Time at={found.heardAt} />. The node is <Status is={found.liveness} />.
+            report: <Time at={found.lastSeenAt} />. The node is <Status is={found.liveness} />.
           </p>
           <AppActions app={found} path={path} name={name} />
           <Panel title="Services">

@@ -183,7 +183,7 @@ function Details({ of }: DeploymentProps) {
 }
 
 function Facts({ of }: DeploymentProps) {
-  const { by, updatedAt, engine, on, seenAt, lookedAt, nextLookAt, unlooked } = of
+  const { by, updatedAt, engine, on, seenAt, driftCheckedAt, nextDriftCheckAt, driftCheckError } = of
   return (
     <>
       <p>
@@ -203,22 +203,23 @@ function Facts({ of }: DeploymentProps) {
           </>
         )}
         . Last in sync: <Time at={seenAt} />.
-        {lookedAt !== seenAt && (
+        {driftCheckedAt !== seenAt && (
           <>
             {' '}
-            Last drift check: <Time at={lookedAt} />.
+            Last drift check: <Time at={driftCheckedAt} />.
           </>
         )}
-        {nextLookAt !== undefined && (
+        {nextDriftCheckAt !== undefined && (
           <>
             {' '}
-            {unlooked === undefined ? 'Next drift check' : 'Drift check due'}: <Time at={nextLookAt} />.
+            {driftCheckError === undefined ? 'Next drift check' : 'Drift check due'}:{' '}
+            <Time at={nextDriftCheckAt} />.
           </>
         )}
       </p>
-      {unlooked !== undefined && (
+      {driftCheckError !== undefined && (
         <p class="note warn">
-          <Reason text={capitalize(unlooked)} />
+          <Reason text={capitalize(driftCheckError)} />
         </p>
       )}
     </>

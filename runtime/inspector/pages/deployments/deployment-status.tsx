@@ -3,7 +3,7 @@ import { DEPLOYMENT_TONES } from '../../../core/contract/deployment-states.ts'
 import { Status } from '../../parts/status.tsx'
 import { capitalize } from '../../parts/format-text.ts'
 
-type State = Pick<DeploymentView, 'state' | 'held' | 'unlooked'>
+type State = Pick<DeploymentView, 'state' | 'held' | 'driftCheckError'>
 
 /** Runners accept work and disconnect without any event about the deployment. */
 export function isInProgress({ state }: State): boolean {
@@ -18,12 +18,12 @@ export function totalOf({ counts }: DeploymentsView): number {
   return Object.values(counts).reduce((sum, count) => sum + count, 0)
 }
 
-export function DeploymentStatus({ of: { state, held, unlooked } }: { readonly of: State }) {
+export function DeploymentStatus({ of: { state, held, driftCheckError } }: { readonly of: State }) {
   return (
     <span>
       <Status is={state} tone={state === 'paused' ? 'waits' : DEPLOYMENT_TONES[state]} />{' '}
       {held !== undefined && <Status is="held" />}{' '}
-      {unlooked !== undefined && <Status is="unlooked" tone="warn" />}
+      {driftCheckError !== undefined && <Status is="drift-check-failing" tone="warn" />}
     </span>
   )
 }

@@ -92,12 +92,12 @@ export function GroupPage({ name }: { readonly name: string }) {
  * one.
  */
 function SelectedTimeline({
-  group: { name, candidate, wentBack, committed },
+  group: { name, candidate, rolledBack, committed },
 }: {
   readonly group: GroupView
 }) {
   const route = useRoute()
-  const newest = candidate?.revision ?? wentBack?.revision ?? committed?.revision
+  const newest = candidate?.revision ?? rolledBack?.revision ?? committed?.revision
   const revision = Number(route.query.get('rollout')) || newest
   if (revision === undefined) return null
   const back = revision !== newest && (

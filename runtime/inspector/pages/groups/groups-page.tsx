@@ -67,12 +67,12 @@ function AllGroups() {
 }
 
 function statesOf(group: GroupView): readonly string[] {
-  const { statuses = [], wentBack } = group
+  const { statuses = [], rolledBack } = group
   return [
     ...phasesOf(group),
     ...(statuses.some(isInProgress) ? ['in progress'] : []),
     ...(statuses.some(({ needsPerson }) => needsPerson) ? ['waits for a person'] : []),
-    ...(wentBack?.outcome === 'rolled-back' ? ['rolled-back'] : []),
+    ...(rolledBack?.outcome === 'rolled-back' ? ['rolled-back'] : []),
   ]
 }
 

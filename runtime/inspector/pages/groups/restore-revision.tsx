@@ -38,16 +38,16 @@ export function RestoreRevision({ group, to }: RestoreProps) {
 
 /** Shows the changes on the nodes. */
 function RestorePreview({ group, to }: RestoreProps) {
-  const { name, counts, committed, wentBack } = group
+  const { name, counts, committed, rolledBack } = group
   const discard = commandOf(name, statusOf(group, 'held'), 'undo')
   const diff = useResource<DiffView>(`${groupHref(name)}/diff?from=${committed?.revision}&to=${to}`)
   const preview = useResource<RollbackPreview>(`${groupHref(name)}/undo?to=${to}`)
   return (
     <>
-      {wentBack !== undefined && (
+      {rolledBack !== undefined && (
         <p class="note bad" role="alert">
           <Reason
-            text={`The nodes do not run the latest change, job ${wentBack.job}. This rollback reverts an earlier change, which may be good.${discard === undefined ? '' : ` To discard the latest change instead, run ${discard}.`}`}
+            text={`The nodes do not run the latest change, job ${rolledBack.job}. This rollback reverts an earlier change, which may be good.${discard === undefined ? '' : ` To discard the latest change instead, run ${discard}.`}`}
           />
         </p>
       )}

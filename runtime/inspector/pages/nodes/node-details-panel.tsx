@@ -135,7 +135,7 @@ function InGroup({ node, group, revision: chosen }: InGroupProps) {
   const active = node.groups.find(one => one.group === group)?.active ?? null
   const programs = node.processes.filter(one => one.group === group)
   const last = timeline.data?.way?.steps.at(-1)
-  const displayed = programs.flatMap(({ said: output }) => output ?? [])
+  const displayed = programs.flatMap(({ message: output }) => output ?? [])
   const refusal = last?.is === 'refused' ? last : undefined
   return (
     <>
@@ -149,7 +149,7 @@ function InGroup({ node, group, revision: chosen }: InGroupProps) {
       </h3>
       <p>The agent serves {active === null ? 'no revision' : `revision ${active}`}.</p>
       {programs.length === 0 && <p class="quiet">No process on this node reads the group.</p>}
-      {programs.map(({ process, instance, state, revision: runs, said: output, restartRequired }) => (
+      {programs.map(({ process, instance, state, revision: runs, message: output, restartRequired }) => (
         <div key={`${process} ${instance}`}>
           <p class="standings">
             <strong>{process}</strong> <Status is={state} tone={state === 'running' ? 'good' : undefined} />{' '}

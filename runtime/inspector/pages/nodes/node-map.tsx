@@ -70,7 +70,7 @@ export function NodeMap({ group, isRolling = false, isHarmed = false }: NodeMapP
 }
 
 function Part({
-  part: { title, standings: statuses, harmed },
+  part: { title, statuses, harmed },
   all,
 }: {
   readonly part: NodeMapPart

@@ -123,7 +123,7 @@ function Programs({ node: { processes } }: { readonly node: NodeView }) {
           ...(processes.some(({ restartRequired }) => restartRequired !== undefined)
             ? [{ title: 'Restart required', cell: restartKeys }]
             : []),
-          { title: 'Last message', cell: ({ said: output = '' }) => output },
+          { title: 'Last message', cell: ({ message: output = '' }) => output },
         ]}
       />
     </Panel>

@@ -42,7 +42,7 @@ const columns: readonly Column<SourceView>[] = [
   { title: 'Source', cell: ({ name }) => <a href={sourceHref(name)}>{name}</a> },
   { title: 'State', cell: ({ status }) => <State of={status} /> },
   { title: 'Commit', cell: ({ status }) => <Commit is={status.commit} /> },
-  { title: 'Last poll', cell: ({ status }) => <Age at={status.lookedAt} /> },
+  { title: 'Last poll', cell: ({ status }) => <Age at={status.polledAt} /> },
   { title: 'Documents', cell: ({ status }) => status.documents.length, isNumber: true },
   { title: 'Problem', cell: ({ status }) => <span class="reason">{summarizeProblems(status)}</span> },
 ]
@@ -105,7 +105,7 @@ function SourceDetails({ name }: { readonly name: string }) {
             <p>Runners commit deployment manifests to this repository. Central does not sync from it.</p>
           )}
           <p hidden={status.state === 'target'}>
-            Commit: <Commit is={status.commit} />. Last poll: <Time at={status.lookedAt} />. Last change:{' '}
+            Commit: <Commit is={status.commit} />. Last poll: <Time at={status.polledAt} />. Last change:{' '}
             <Time at={status.changedAt} />.
           </p>
           {status.failure !== undefined && (

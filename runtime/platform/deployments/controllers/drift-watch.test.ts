@@ -91,14 +91,14 @@ test('repeating an operation does not repair drift, even after a failed plan', a
 
 test('an offer can disable drift checks for all versions, and an invalid interval is rejected', async t => {
   const { apply, nextDay, looks: driftChecks } = await start(t)
-  const offer = (lookEvery: string) =>
-    manifest('Offer', { name: 'thing' }, { lookEvery, engines: [{ script: '/thing' }] })
+  const offer = (driftCheckInterval: string) =>
+    manifest('Offer', { name: 'thing' }, { driftCheckInterval, engines: [{ script: '/thing' }] })
   await apply(deploymentAt('/db'))
   await apply(offer('never'))
   await nextDay()
   t.deepEqual(driftChecks(), [])
   for (const every of ['0s', 'daily'])
-    await t.throwsAsync(apply(offer(every)), { message: /lookEvery.*expected never/ })
+    await t.throwsAsync(apply(offer(every)), { message: /driftCheckInterval.*expected never/ })
 })
 
 test('a failed drift check is reported once, leaves the state unchanged and is retried with backoff', async t => {

@@ -86,7 +86,7 @@ test('an operation blocked by a failed dependency needs a user, in both upgrade 
     deploymentAt('/net', { id: 1 }) + db('/a', { id: output('/net#id') }) + db('/b', { id: output('/a#id') }),
   )
   await apply(deploymentAt('/net', { id: 1, fail: 'apply' }))
-  await apply(dbOffer({ release: 2 }, { upgrade: { policy: 'waves' }, lookEvery: 'never' }))
+  await apply(dbOffer({ release: 2 }, { upgrade: { policy: 'waves' }, driftCheckInterval: 'never' }))
   t.like(upgrade(), { state: 'rolling', needsPerson: true, counts: { upgrading: 0 } })
   await controlUpgrade('abort')
   t.like(upgrade(), { state: 'returning', needsPerson: true })

@@ -266,7 +266,7 @@ test('a runner receives a limited number of upgrade operations at a time', async
   const paths = pathsOf(FOLLOWING_MAX + 2)
   await apply(all(paths))
   const resumes = paths.map(path => stall(path))
-  await apply(dbOffer({ release: 2 }, { upgrade: { policy: 'waves' }, lookEvery: 'never' }))
+  await apply(dbOffer({ release: 2 }, { upgrade: { policy: 'waves' }, driftCheckInterval: 'never' }))
   t.is(paths.filter(path => stack(path)?.order !== null).length, FOLLOWING_MAX)
   await Promise.all(resumes.map(resume => resume()))
   t.deepEqual(on(2, paths), paths)

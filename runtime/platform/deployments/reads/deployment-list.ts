@@ -65,7 +65,7 @@ function matcherOf(
     const marks = [state, isHeld ? 'held' : '', isOlder ? 'behind' : '']
     const labelled = Object.entries(labels).map(pair => pair.join('='))
     // A search must not reveal more of a shared deployment than its view does.
-    const driftCheckTerms = driftCheckFailure(view, contextOf(record)) ? 'drift-check-failing unlooked' : ''
+    const driftCheckTerms = driftCheckFailure(view, contextOf(record)) ? 'drift-check-failing' : ''
     const own = shared === true ? [] : [...(spec.for ?? []), ...labelled, driftCheckTerms]
     const text = [path, spec.uses, ...own, ...marks].join(' ').toLowerCase()
     return words.every(word => text.includes(word))

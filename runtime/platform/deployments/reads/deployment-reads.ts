@@ -322,17 +322,17 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
 function driftCheckFields(
   view: StateView,
   stack: DeploymentContext,
-): Pick<DeploymentView, 'lookedAt' | 'nextLookAt' | 'unlooked'> {
+): Pick<DeploymentView, 'driftCheckedAt' | 'nextDriftCheckAt' | 'driftCheckError'> {
   const [lastMs, nextMs, failed] = [
     lastDriftCheckAtMs(stack),
     nextDriftCheckAtMs(view, stack),
     driftCheckFailure(view, stack),
   ]
   return {
-    ...(lastMs > 0 && { lookedAt: isoTime(lastMs) }),
-    ...(nextMs !== undefined && { nextLookAt: isoTime(nextMs) }),
+    ...(lastMs > 0 && { driftCheckedAt: isoTime(lastMs) }),
+    ...(nextMs !== undefined && { nextDriftCheckAt: isoTime(nextMs) }),
     ...(failed && {
-      unlooked: `drift checks have been failing since ${isoTime(failed.sinceMs)}: ${failed.why}`,
+      driftCheckError: `drift checks have been failing since ${isoTime(failed.sinceMs)}: ${failed.why}`,
     }),
   }
 }

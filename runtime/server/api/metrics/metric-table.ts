@@ -3,11 +3,6 @@ interface MetricSpec {
   readonly labels: readonly string[]
 }
 
-/** Declares a metric's deprecated name, which is still exported for existing dashboards. */
-function renamedTo(name: string): { readonly help: string; readonly labels: [] } {
-  return { help: `Deprecated. Use ${name}.`, labels: [] }
-}
-
 function table<const T extends Record<`konor_${string}`, MetricSpec>>(metrics: T): T {
   return metrics
 }
@@ -43,7 +38,6 @@ export const COUNTERS = table({
     help: 'Heartbeats whose statistics were rejected, by reason.',
     labels: ['reason'],
   },
-  konor_analytics_stretches_lost_total: renamedTo('konor_analytics_buckets_lost_total'),
   konor_audit_refusals_total: {
     help: 'Rejected or denied requests in the audit log, by error code.',
     labels: ['code'],
@@ -121,7 +115,6 @@ export const GAUGES = table({
   konor_disk_size_bytes: { help: 'Total size of the disk of the data directory.', labels: ['of'] },
   konor_deployments: { help: 'Deployments, by state, including `drifted`.', labels: ['state'] },
   konor_deployments_drift_check_failing: { help: 'Deployments whose last drift check failed.', labels: [] },
-  konor_deployments_unlooked: renamedTo('konor_deployments_drift_check_failing'),
   konor_namespace_deployments: {
     help: 'Deployments, by their nearest Namespace and their state, for up to 200 Namespaces in path order.',
     labels: ['namespace', 'state'],

@@ -47,7 +47,7 @@ export async function describeGroups<Description>(
 
 /** Returns a group's most urgent case, if any. A group has at most one. */
 export function groupCase(reads: StateReads, group: GroupView): Case | undefined {
-  const { name, state, rollout, candidate, committed, wentBack: rolledBack } = group
+  const { name, state, rollout, candidate, committed, rolledBack } = group
   const one = caseMaker(group)
   const heldStatus = statusOf(group, 'held')
   if (state === 'degraded') {

@@ -31,7 +31,7 @@ test('a rolled back change keeps its reason after a later job commits, until it 
   const later = await pipeline.set('/dev', { color: 'blue' })
   await pipeline.finish()
   t.is(reads.job(later).state, 'succeeded')
-  t.is(reads.group('dev').wentBack, undefined)
+  t.is(reads.group('dev').rolledBack, undefined)
   t.like(await needs(), [{ kind: 'went-back', cases: [{ name: 'dev', job, reason, revision, nodes }] }])
 
   await pipeline.undo(job)

@@ -9,31 +9,29 @@ import { nameParam, query, addRoute } from '../schemas/route-schema.ts'
 
 /** Routes for rollout timelines and the node map. */
 export function timelineRoutes(app: FastifyInstance, context: ApiContext): void {
-  for (const last of ['timeline', 'course'])
-    addRoute(app, 'GET', `/api/v1/groups/:name/revisions/:revision/${last}`, {
-      access: 'filtered',
-      tag: 'rollouts',
-      summary: 'Get the rollout timeline of a revision: waves, nodes, checks and decisions',
-      deprecated: last === 'course',
-      query: query({ node: text('a node whose timeline is returned in `way`'), ...historyAtQuery }),
-      params: { ...nameParam, revision: integer },
-      answers: { 200: rolloutTimelineSchema },
-      async handler(request, reply) {
-        const { name, revision } = request.params
-        const { node, at } = request.query
-        const reader = readerOf(context, request)
-        requireListed(reader, 'group', name)
-        return redactTimeline(
-          reader,
-          await context.control.rolloutTimeline(
-            name,
-            revision,
-            { node, atSeq: at },
-            disconnectSignal(context, reply),
-          ),
-        )
-      },
-    })
+  addRoute(app, 'GET', '/api/v1/groups/:name/revisions/:revision/timeline', {
+    access: 'filtered',
+    tag: 'rollouts',
+    summary: 'Get the rollout timeline of a revision: waves, nodes, checks and decisions',
+    query: query({ node: text('a node whose timeline is returned in `way`'), ...historyAtQuery }),
+    params: { ...nameParam, revision: integer },
+    answers: { 200: rolloutTimelineSchema },
+    async handler(request, reply) {
+      const { name, revision } = request.params
+      const { node, at } = request.query
+      const reader = readerOf(context, request)
+      requireListed(reader, 'group', name)
+      return redactTimeline(
+        reader,
+        await context.control.rolloutTimeline(
+          name,
+          revision,
+          { node, atSeq: at },
+          disconnectSignal(context, reply),
+        ),
+      )
+    },
+  })
   addRoute(app, 'GET', '/api/v1/node-map', {
     access: 'filtered',
     tag: 'nodes',

@@ -45,7 +45,6 @@ interface Route<Params, Query, Body> extends Pick<
   readonly access: Access
   readonly tag: string
   readonly summary: string
-  readonly deprecated?: boolean
   readonly query?: Schema<Query>
   readonly params?: Params
   readonly body?: Schema<Body>
@@ -67,8 +66,7 @@ export function addRoute<Params extends Members, Query, Body>(
   url: string,
   route: Route<Params, Query, Body>,
 ): void {
-  const { access, tag, summary, deprecated, query: own, params, body, answers, produces, ...rest } = route
-  const { roleCheck, ...options } = rest
+  const { access, tag, summary, query: own, params, body, answers, produces, roleCheck, ...options } = route
   const schema = {
     access,
     tags: [tag],
@@ -77,7 +75,6 @@ export function addRoute<Params extends Members, Query, Body>(
     response: responsesOf(answers, produces),
     ...(params && { params: closed(params) }),
     ...(body && { body }),
-    ...(deprecated && { deprecated }),
     ...(access === 'public' && { security: [] }),
   }
   app.route<Parts<Params, Query, Body>>({

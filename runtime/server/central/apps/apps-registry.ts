@@ -53,7 +53,7 @@ export type SendToNode = (node: string, message: CentralMessage) => boolean
  */
 export class AppsRegistry {
   readonly #options: AppsRegistryOptions
-  readonly #nodes = new Map<string, { readonly apps: readonly AppReport[]; readonly heardAt: string }>()
+  readonly #nodes = new Map<string, { readonly apps: readonly AppReport[]; readonly lastSeenAt: string }>()
   readonly #waiting = new Map<number, Waiting>()
   #lastRequestId = 0
 
@@ -64,19 +64,19 @@ export class AppsRegistry {
   onMessage(node: string, { apps }: AppsMessage): void {
     const reportedAt = new Date(this.#options.clock.wallMs()).toISOString()
     if (apps.length === 0) this.#nodes.delete(node)
-    else this.#nodes.set(node, { apps, heardAt: reportedAt })
+    else this.#nodes.set(node, { apps, lastSeenAt: reportedAt })
   }
 
   /** Sorted by node, then by name. */
   list(): AppView[] {
     const view = this.#options.view()
     const found: AppView[] = []
-    for (const [node, { apps, heardAt: reportedAt }] of this.#nodes) {
+    for (const [node, { apps, lastSeenAt: reportedAt }] of this.#nodes) {
       const record = view.get(nodeAddress(node))
       if (record === undefined || isDone(record)) this.#nodes.delete(node)
       else {
         const liveness = livenessOf(record)
-        found.push(...apps.map(app => ({ node, liveness, ...app, heardAt: reportedAt })))
+        found.push(...apps.map(app => ({ node, liveness, ...app, lastSeenAt: reportedAt })))
       }
     }
     return found.sort((a, b) => (keyOfApp(a) < keyOfApp(b) ? -1 : 1))

@@ -112,9 +112,9 @@ function vitalsView(
     liveness,
     version: statistics?.version ?? version,
     platform: { kind: kind as VitalsView['platform']['kind'], provider, container },
-    ...(lastSeenMs === undefined ? {} : { heardAt: at(lastSeenMs) }),
-    ...(gossipAtMs === undefined ? {} : { heardByGossipAt: at(gossipAtMs) }),
-    ...(linkAtMs === undefined ? {} : { heardByLinkAt: at(linkAtMs) }),
+    ...(lastSeenMs === undefined ? {} : { lastSeenAt: at(lastSeenMs) }),
+    ...(gossipAtMs === undefined ? {} : { lastSeenByGossipAt: at(gossipAtMs) }),
+    ...(linkAtMs === undefined ? {} : { lastSeenByLinkAt: at(linkAtMs) }),
     ...(centralRoundTripMs === undefined ? {} : { centralRoundTripMs }),
     ...(statistics === undefined ? {} : measuredView(statistics)),
   }
@@ -190,7 +190,7 @@ function orderKey(vitals: VitalsView, order: FleetOrder): string {
   if (order === 'name') return vitals.name
   // Nodes that were never seen rank worst, followed by the least recently seen.
   if (order === 'heard') {
-    const lastSeenMs = vitals.heardAt === undefined ? 0 : Date.parse(vitals.heardAt)
+    const lastSeenMs = vitals.lastSeenAt === undefined ? 0 : Date.parse(vitals.lastSeenAt)
     return `${numberKey(Number.MAX_SAFE_INTEGER - lastSeenMs)} ${vitals.name}`
   }
   const measured = {

@@ -206,7 +206,7 @@ export function pendingPhase(view: StateView, group: string, id: string): GroupP
 }
 
 function heldStatus(facts: GroupFacts): GroupStatus | undefined {
-  const { held: all, wentBack: rolledBack, candidate } = facts.group
+  const { held: all, rolledBack, candidate } = facts.group
   const held = all.filter(({ job }) => job === undefined)
   if (held.length === 0) return undefined
   const running = held.find(({ pinned }) => pinned !== null)

@@ -206,13 +206,14 @@ async function startGroup(policy = 'eventual') {
     writes,
     edit: async (set: Record<string, string>) =>
       (await writes.changeEntries({ path: '/a', set, remove: [] }, ADMIN)).id,
-    stands: () => reads.group('web').wentBack,
+    stands: () => reads.group('web').rolledBack,
+    groupView: () => reads.group('web'),
     jobOf: (id: string) => reads.job(id),
   }
 }
 
 test('a rolled back change is reported until another change commits', async t => {
-  const { core, edit, jobOf, stands: rolledBack } = await startGroup()
+  const { core, edit, jobOf, groupView, stands: rolledBack } = await startGroup()
   t.is(rolledBack(), undefined)
   const bad = await edit({ greeting: 'bad' })
   t.is(rolledBack(), undefined, 'it is under way')
@@ -221,6 +222,7 @@ test('a rolled back change is reported until another change commits', async t =>
   t.like(rolledBack(), { job: bad, outcome: 'rolled-back', revision: 2, reason: 'rejected: n1: bad' })
   const cause = { code: 'rejected', nodes: [{ node: 'n1', code: 'rejected' }] }
   t.deepEqual(rolledBack()?.cause, cause)
+  t.deepEqual(groupView().wentBack, rolledBack(), 'konor 0.9.0 reads this field')
   t.deepEqual(jobOf(bad).groups[0]?.cause, cause)
   // A pipeline that reapplies its manifests changes nothing.
   await core.apply(declare('bad'))

@@ -79,7 +79,7 @@ export function groupView(
     ...(candidate === null ? {} : { candidate: revisionView(view, group.name, candidate) }),
     ...(previous === null ? {} : { previous: revisionView(view, group.name, previous) }),
     held,
-    ...(undone === undefined ? {} : { wentBack: undone }),
+    ...(undone === undefined ? {} : { rolledBack: undone, wentBack: undone }),
     ...(rollout === undefined ? {} : { rollout }),
     ...(frozen === undefined ? {} : { frozen }),
     counts,

@@ -131,13 +131,13 @@ function partOf(title: string, cells: readonly NodeCell[]): NodeMapPart {
   const harmed = namesOf(cells.filter(({ isHarmed }) => isHarmed))
   return {
     title,
-    standings: [...groupBy(cells, ({ is }) => is)].map(([is, own]) => ({ is, nodes: namesOf(own) })),
+    statuses: [...groupBy(cells, ({ is }) => is)].map(([is, own]) => ({ is, nodes: namesOf(own) })),
     ...(harmed.length > 0 && { harmed }),
   }
 }
 
 /** Parts with problems come first. All others share one rank, so that they keep their places during a rollout. */
-function rankOf({ standings }: NodeMapPart): number {
-  const problems = standings.map(({ is }) => is).filter(isUnhealthyStatus)
+function rankOf({ statuses }: NodeMapPart): number {
+  const problems = statuses.map(({ is }) => is).filter(isUnhealthyStatus)
   return Math.min(Number.MAX_SAFE_INTEGER, ...problems.map(urgencyOf))
 }

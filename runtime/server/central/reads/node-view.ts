@@ -79,6 +79,7 @@ export function processViews(subscription: SubscriptionContext): readonly Proces
   return allProcessesOf(subscription).map(report => {
     const {
       sinceMs,
+      said: message,
       crashes: _crashes,
       exits: _exits,
       slow: _slow,
@@ -114,6 +115,7 @@ export function processViews(subscription: SubscriptionContext): readonly Proces
       baseline: _baseline,
       ...one
     } = report
-    return { ...one, ...causeField(processCause(report)), since: isoTime(sinceMs) }
+    const cause = causeField(processCause(report))
+    return { ...one, ...(message !== undefined && { message }), ...cause, since: isoTime(sinceMs) }
   })
 }

@@ -112,7 +112,7 @@ test('the timeline and the node map do not report a merely delivered revision as
   for (const by of ['zone', 'version', 'revision', 'group', '__proto__']) {
     const { counts, parts } = reads.nodeMap({ group: 'web', by })
     t.deepEqual(counts, nodes)
-    t.deepEqual(parts.flatMap(({ standings }) => standings.flatMap(one => one.nodes)).sort(), NODES, by)
+    t.deepEqual(parts.flatMap(({ statuses }) => statuses.flatMap(one => one.nodes)).sort(), NODES, by)
   }
   t.deepEqual(reads.nodeMap({}).counts, nodes)
   const { items } = reads.groupNodes('web', { limit: 10 }, { awaited: true })

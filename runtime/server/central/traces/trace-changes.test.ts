@@ -43,7 +43,7 @@ test('a change forms one span tree from request to process, timed by its records
   )
   t.like(acknowledged, {
     startMs: acknowledged?.endMs,
-    attributes: { 'konor.reported_by': 'process', 'konor.said_by': 'process' },
+    attributes: { 'konor.reported_by': 'process' },
   })
   t.like(named('node has'), [{ attributes: { 'konor.node': 'b' } }], 'no node has applied it there')
   t.true(spans.every(({ traceId }) => traceId === TRACE))

@@ -112,10 +112,9 @@ export function diffOf(
     const before = { ...shownSpec(kind, declaredNow?.spec ?? {}), ...ownerField(declaredNow ?? {}) }
     const after = { ...declare?.spec, ...ownerField(declare ?? {}) }
     const files = changedFiles(preparation, declared, kind, name)
-    return {
-      address,
-      changes: [...changesIn(address, sorted(before), sorted(after)), ...files],
-    }
+    const known = preparation.registry.kinds.find(({ singular }) => singular === kind)
+    const shown = (spec: Entries): Entries => sorted(known?.withShownNames?.(spec) ?? spec)
+    return { address, changes: [...changesIn(address, shown(before), shown(after)), ...files] }
   })
   const documents = [...plain, ...declared.flatMap(document => specChanges(preparation, document))]
   const groups = compiled?.explanations.flatMap(groupEffects) ?? []
