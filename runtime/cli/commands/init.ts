@@ -16,11 +16,15 @@ export function declareInit(program: CliCommand): void {
     )
     .option('--environments <names>', 'environments, in the order that a change reaches them', 'staging,prod')
     .option('--dir <path>', 'directory for the manifests', 'config')
+    .option(
+      '--port <[host:]port[:program-port]>',
+      'for a web service: put this flag into the printed commands, so that konor run counts requests and holds them during a restart',
+    )
     .option('--whole', 'store each file except a .env file as one entry, with its comments and its layout')
     .addOption(expandOption())
     .addOption(commentsOption())
     .option('--dry-run', 'run every check and print the manifests, without writing or applying them')
-    .example('konor init shop .env', 'Set up a service that reads variables')
+    .example('konor init shop .env --port 8080', 'Set up a web service that reads variables')
     .example('konor init forge conf/app.ini --dry-run', 'Preview the manifests for a configuration file')
     .example('konor init web nginx.conf --environments dev,staging,prod', 'Use three environments')
     .next('run the printed konor run --join command on each node, then konor doctor.')

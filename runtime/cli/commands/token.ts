@@ -5,6 +5,7 @@ import { jsonBody } from '../client/client.ts'
 import { tokenColumns } from '../output/columns.ts'
 import { printableList } from '../output/print.ts'
 import { parseLabel } from '../settings/agent-settings.ts'
+import { PORT_HINT } from '../port-hint.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { repeated, positiveInteger, usageError } from '../arguments.ts'
 import { isLocalToken } from '../local-token.ts'
@@ -120,7 +121,7 @@ function declareCreate(token: CliCommand): void {
 function joinCommand(token: string | undefined): string {
   const start =
     token === undefined ? 'konor run --join --token-file FILE' : `KONOR_TOKEN=${token} konor run --join`
-  return `${start} --access-log - -- COMMAND`
+  return `${start} -- COMMAND\n${PORT_HINT}`
 }
 
 function installCommand(token: string | undefined): string {

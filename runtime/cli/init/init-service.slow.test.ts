@@ -39,9 +39,10 @@ test('writes and applies the manifests, and prints a command for each environmen
 
   const { code, out, err } = await konor(['init', 'shop', '.env', '--environments', 'dev,staging,prod'])
   t.is(code, 0, err)
-  const command = String.raw`the token expires at \d{4}-\S+\nKONOR_TOKEN=\S+ konor run --join --access-log - -- \./shop\n`
+  const command = String.raw`the token expires at \d{4}-\S+\nKONOR_TOKEN=\S+ konor run --join -- \./shop\n`
   t.regex(out, new RegExp(`^# shop-dev: ${command}# shop-staging: ${command}# shop-prod: ${command}$`))
   t.regex(err, /sealed DB_PASSWORD/)
+  t.regex(err, /add --port PORT/)
   t.regex(err, /tokens.* work only on this machine.*--advertise/)
   const written = readdirSync(join(home, 'config')).map(name => readFileSync(join(home, 'config', name)))
   t.is(written.length, 4)
@@ -61,8 +62,9 @@ test('writes and applies the manifests, and prints a command for each environmen
 
   // A second service shares the directory. YAML would read its name as a number.
   writeFileSync(join(home, 'site.conf'), '  indented\n\n\nlast\n\n')
-  const second = await konor(['init', '2048', 'site.conf'])
-  t.regex(second.out, /--file 'site.conf=site.conf' -- \.\/2048\n/)
+  const second = await konor(['init', '2048', 'site.conf', '--port', '[::1]:80:8080'])
+  t.regex(second.out, /--join --port '\[::1\]:80:8080' --file 'site.conf=site.conf' -- \.\/2048\n/)
+  t.notRegex(second.err, /add --port/)
   t.regex(second.err, /konor run overwrites site.conf/)
   t.is(
     (await konor(['config', 'get', '/2048/base/site.conf', '-o', 'json'])).out.includes(
@@ -122,6 +124,7 @@ test('overwrites no resource and no file', async t => {
 
 test('rejects bad names and files', async t => {
   const { home, refuses } = await setup(t)
+  await refuses(['news', '--port', '80:80'], /--port 80:80: konor run listens on 80 itself/)
   await refuses(['.env'], /not a valid service name[^]*konor init shop .env/)
   await refuses(['shop', '--environments', 'prod,base'], /base is reserved/)
   await refuses(['shop', '--environments', 'prod,prod'], /only once/)

@@ -1,5 +1,6 @@
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Entries } from '../../../agent/run/entries-as-environment.ts'
+import { parsePortSpec } from '../../../agent/run/port/port-spec.ts'
 import { RemoteError, unlessMissing } from '../../client/remote-error.ts'
 import { SOURCES_MEDIA_TYPE } from '../../core/contract/rest-terms.ts'
 import type { DryRunView, JobView, NewToken } from '../../core/contract/views.ts'
@@ -13,6 +14,7 @@ import { isLocalToken } from '../local-token.ts'
 import { shellWord } from '../demo/demo-shell.ts'
 import { usageError } from '../arguments.ts'
 import { printJobStatus } from '../follow-job.ts'
+import { PORT_HINT } from '../port-hint.ts'
 import { configRoute } from '../resources/config-sets.ts'
 import type { Session } from '../session.ts'
 import { checkDirectory, writeManifests } from './manifest-directory.ts'
@@ -31,7 +33,14 @@ const KEYS_NAMED_MAX = 20
 export interface InitOptions extends FileOptions {
   readonly environments: string
   readonly dir: string
+  readonly port?: string
   readonly dryRun?: boolean
+}
+
+/** What the printed `konor run` commands are made of. */
+interface Launch {
+  readonly files: readonly ServiceFile[]
+  readonly port: string | undefined
 }
 
 /** Runs `konor init`. Every check comes before the first write. */
@@ -42,7 +51,8 @@ export async function initService(
   options: InitOptions,
 ): Promise<void> {
   const { io } = session
-  const { dir } = options
+  const { dir, port } = options
+  if (port !== undefined) checkPort(port)
   const service = serviceNamed(name, options.environments)
   const files = await readServiceFiles(paths, options, text => io.note(text))
   await checkDirectory(dir, serviceManifests(service, dir, { entries: {}, namespace: undefined }))
@@ -67,7 +77,7 @@ export async function initService(
     .write<JobView>('POST', APPLY_ROUTE, { body, query: { plan: plan.digest } })
     .catch((thrown: unknown) => {
       if (thrown instanceof RemoteError && thrown.problem.status < 500) removeManifests()
-      else printRemainingSteps(session, service, files, [`konor apply -f ${shellWord(dir)}`])
+      else printRemainingSteps(session, service, { files, port }, [`konor apply -f ${shellWord(dir)}`])
       throw thrown
     })
   printWarnings(io, job)
@@ -75,10 +85,19 @@ export async function initService(
   printJobStatus(io, job)
   printFileNotes(session, files)
   const tokens = await createTokens(client, service).catch((thrown: unknown) => {
-    printRemainingSteps(session, service, files, [])
+    printRemainingSteps(session, service, { files, port }, [])
     throw thrown
   })
-  await printCommands(session, service, files, tokens, manifests)
+  await printCommands(session, service, { files, port }, tokens, manifests)
+}
+
+/** The help of `konor run` does not fit this command. */
+function checkPort(port: string): void {
+  try {
+    parsePortSpec(port)
+  } catch (thrown) {
+    throw thrown instanceof KonorError ? usageError(thrown.message, { help: 'Nothing was written.' }) : thrown
+  }
 }
 
 /** Central's advice is to repeat an apply with `--request`, but there are no files yet. */
@@ -132,9 +151,10 @@ async function createTokens(client: Client, { environments }: Service): Promise<
   return tokens
 }
 
-function runCommand({ name }: Service, files: readonly ServiceFile[], token: string): string {
+function runCommand({ name }: Service, { files, port }: Launch, token: string): string {
   const flags = fileArguments(files).map(({ flag, value }) => `${flag} ${shellWord(value)} `)
-  return `KONOR_TOKEN=${token} konor run --join --access-log - ${flags.join('')}-- ./${name}`
+  if (port !== undefined) flags.unshift(`--port ${shellWord(port)} `)
+  return `KONOR_TOKEN=${token} konor run --join ${flags.join('')}-- ./${name}`
 }
 
 function tokenCommands({ environments }: Service): readonly string[] {
@@ -175,22 +195,22 @@ function printFileNotes({ io }: Session, files: readonly ServiceFile[]): void {
 function printRemainingSteps(
   { io }: Session,
   service: Service,
-  files: readonly ServiceFile[],
+  launch: Launch,
   first: readonly string[],
 ): void {
-  const steps = [...first, ...tokenCommands(service), runCommand(service, files, 'TOKEN')]
+  const steps = [...first, ...tokenCommands(service), runCommand(service, launch, 'TOKEN')]
   io.note(`the manifests were written. To finish, run:\n${steps.map(step => `  ${step}`).join('\n')}`)
 }
 
 async function printCommands(
   session: Session,
   service: Service,
-  files: readonly ServiceFile[],
+  launch: Launch,
   tokens: readonly GroupToken[],
   manifests: readonly ManifestSource[],
 ): Promise<void> {
   const { io } = session
-  const groups = tokens.map(token => ({ ...token, command: runCommand(service, files, token.token) }))
+  const groups = tokens.map(token => ({ ...token, command: runCommand(service, launch, token.token) }))
   const local = tokens.find(isLocalToken)
   if (local !== undefined)
     io.note(
@@ -207,5 +227,6 @@ async function printCommands(
         .map(({ group, expiresAt, command }) => `# ${group}: the token expires at ${expiresAt}\n${command}\n`)
         .join(''),
   })
+  if (launch.port === undefined) io.note(PORT_HINT)
   io.note('then send it requests, and run: konor doctor')
 }

@@ -250,7 +250,7 @@ test('on a terminal, konor token create prints a command without the token in it
   const { out, err } = await konor(['token', 'create', 'payments', '--ephemeral'], {
     env: { NODE_OPTIONS: `--import=data:text/javascript,${asTerminal}` },
   })
-  t.true(err.includes(`  KONOR_TOKEN=${out.trim()} konor run --join --access-log - -- COMMAND\n`), err)
+  t.true(err.includes(`  KONOR_TOKEN=${out.trim()} konor run --join -- COMMAND\n`), err)
 })
 
 test('without stored values it waits for central, prints why, and a signal ends the wait', async t => {

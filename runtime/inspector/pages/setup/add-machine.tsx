@@ -191,7 +191,8 @@ function JoinCommand({ made: { id, token, address, group, machine } }: { readonl
       {known !== undefined && known.used > 0 && (
         <p>
           Next, start a process with this configuration on the node:{' '}
-          <code>konor run --group {group ?? 'GROUP'} -- COMMAND</code>
+          <code>konor run --group {group ?? 'GROUP'} -- COMMAND</code>. For a web service, add{' '}
+          <code>--port PORT</code>.
         </p>
       )}
     </section>
