@@ -31,7 +31,7 @@ async function follow(stage: DoctorStage, group: string, fix: string): Promise<v
   // The new machine has only an agent. The doctor must then say what to start there.
   if (joined !== undefined)
     return cluster.join({ name: `${joined}-new${cluster.agents.size}`, groups: [joined], processes: [] })
-  const [, served, process] = /^konor run --group (\S+) --process (\S+) --access-log - /.exec(fix) ?? []
+  const [, served, process] = /^konor run --group (\S+) --process (\S+) -- /.exec(fix) ?? []
   if (served === undefined || process === undefined) throw new Error(`cannot follow the fix "${fix}"`)
   const plan = planProcess(served, process === 'NAME' ? 'web' : process, 'counts')
   for (const [node, { program }] of cluster.agents) {

@@ -25,6 +25,7 @@ import {
   nginxSite,
   PHP_SITE,
   type Place,
+  SILENT_SITE,
   type Site,
 } from './real-servers.test.kit.ts'
 
@@ -64,8 +65,7 @@ const withCommand = (loads: string, ...flags: readonly string[]): Setup => ({
   loads,
   flags: place => [...health(place), ...flags],
 })
-const gunicorn = (loads: string, onChange: string): Setup =>
-  withCommand(loads, '--access-log', '-', '--on-change', onChange)
+const gunicorn = (loads: string, onChange: string): Setup => withCommand(loads, '--on-change', onChange)
 
 const NGINX_WORKERS = 'pgrep -P "$(cat nginx.pid)"'
 const NGINX_RELOAD = 'kill -HUP "$(cat nginx.pid)"'
@@ -123,6 +123,13 @@ const ROWS: readonly Row[] = [
     site: nginxSite(),
     gap: { ...nginxVerified(), finding: 'fail uncounted', advice: /^--access-log /, harm: 'unseen' },
     safe: NGINX_VERIFIED,
+  },
+  {
+    group: 'silent',
+    title: 'gunicorn without a request log',
+    site: SILENT_SITE,
+    gap: { loads: 'restart', flags: () => [], finding: 'fail uncounted', advice: /^--port /, harm: 'unseen' },
+    safe: { loads: 'restart', flags: ({ port }) => ['--port', `127.0.0.1:${port}`] },
   },
   {
     group: 'unreadable-log',
@@ -199,7 +206,7 @@ const ROWS: readonly Row[] = [
     group: 'gunicorn-restart',
     title: 'gunicorn with restarts',
     site: gunicornSite('variable'),
-    safe: withCommand('restart', '--access-log', '-'),
+    safe: withCommand('restart'),
   },
 ]
 

@@ -55,6 +55,25 @@ export function gunicornSite(source: 'variable' | 'file', ...flags: readonly str
   }
 }
 
+const SILENT_APP = `
+import os, sys
+def app(environ, start_response):
+    pool = os.environ['POOL']
+    if pool == '0':
+        print('the pool is empty', file=sys.stderr, flush=True)
+    start_response('502 Bad Gateway' if pool == '0' else '200 OK', [])
+    return [pool.encode()]
+`
+
+/** It logs no request, and listens on `PORT` if that is set. The fatal value fails every request. */
+export const SILENT_SITE: Site = {
+  ...gunicornSite('variable'),
+  fatalValue: () => '0',
+  error: /the pool is empty/,
+  install: ({ folder }) => writeFileSync(join(folder, 'shop.py'), SILENT_APP),
+  command: ({ port }) => ['sh', '-c', `exec gunicorn --bind=127.0.0.1:\${PORT:-${port}} shop:app`],
+}
+
 const nginxAnswer = (answer: number): string => `location / { return 200 ${answer}; }\n`
 
 /** The fatal value is a dead upstream, so nginx loads it and answers with status 502. */

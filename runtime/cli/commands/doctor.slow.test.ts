@@ -198,7 +198,7 @@ test('konor run gets its own fix, and one-off programs excuse only a group witho
   writeFileSync(join(home, 'web.mjs'), 'setInterval(() => {}, 1000)')
   const service = spawnKonor(t, [...run, '--process', 'web', '--', process.execPath, join(home, 'web.mjs')])
   await waitFor('fail uncounted')
-  t.regex((await findings())[0]?.fix ?? '', /^--access-log - # in the konor run of web/)
+  t.regex((await findings())[0]?.fix ?? '', /^--port PORT # in the konor run of web/)
   await service.stop()
   t.is((await konor([...run, '--once', '--', 'true'])).code, 0)
   await waitFor('fail no-process')

@@ -57,6 +57,9 @@ A *service* is a process in \`spec.processes\`, or any process if the group list
 
 ${tableOf(GROUP_CODES)}
 
+For a program that \`konor run\` starts, the fix for missing requests, routes or durations is [\`--port\`](../guides/develop/port.md).
+Central does not know whether a service has that flag. It therefore reports nothing about the hangs that a log with durations [cannot show](access-logs.md#what-a-log-cannot-show).
+
 An agent learns how a service ends only while it runs.
 
 ### Accept a risk

@@ -85,7 +85,8 @@ test('the fix for missing durations fits the source of the counts', async t => {
   const { report, findings } = await setup(t)
   for (const [source, fix] of [
     [{}, /^# Upgrade its SDK.* pass the duration$/],
-    [{ wrapper: true }, /^# Upgrade konor run.* --scrape.* --access-log/],
+    [{ wrapper: true }, /^--port PORT # in the konor run of web/],
+    [{ wrapper: true, withoutCommand: true }, /^# Upgrade konor run.* --scrape.* --access-log/],
     [{ slow: true }, /^# Upgrade kube-sync.* histogram/],
   ] as const) {
     await report({ withoutDurations: true, ...source })
@@ -209,13 +210,32 @@ test('konor run may only supervise a program that has an SDK', async t => {
 test('each fix for missing counts fits its service', async t => {
   const { report, findings } = await setup(t)
   for (const [fields, expected] of [
-    [{ requests: 'unsupported', wrapper: true }, /--access-log - #/],
+    [{ requests: 'unsupported', wrapper: true }, /^--port PORT #/],
+    [{ requests: 'uncounted', wrapper: true }, /^--port PORT #/],
+    [{ wrapper: true, countsStopped: true }, /^--port PORT #/],
+    [{ wrapper: true, ...withPeak(1) }, /^acceptRisks: /],
+    [{ requests: 'uncounted', wrapper: true, withoutCommand: true }, /^acceptRisks: /],
     [{ requests: 'unsupported', wrapper: true, withoutCommand: true }, /--access-log FILE #/],
     [{ requests: 'uncounted', wrapper: true, lostSource: true }, /--access-log FILE #/],
     [{ requests: 'uncounted', wrapper: true, unreadLines: true }, /--access-log-format '/],
   ] as const) {
     await report(fields)
     t.regex(findings()[0]?.fix ?? '', expected)
+  }
+})
+
+test('no report that --port can cause gets advice about a log', async t => {
+  const { report, findings } = await setup(t)
+  const allFailed = { traffic: { ...withPeak(0).traffic, perHour: 6_000 } }
+  for (const fields of [
+    { requests: 'uncounted' },
+    { countsStopped: true },
+    withPeak(1),
+    allFailed,
+  ] as const) {
+    await report({ wrapper: true, loads: 'restart', ...fields })
+    t.like(findings(), [{ code: 'uncounted' }])
+    t.notRegex(JSON.stringify(findings()), /\blog/)
   }
 })
 

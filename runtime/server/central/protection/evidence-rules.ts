@@ -9,6 +9,7 @@ import {
   coverageOf,
   hadEnoughTraffic,
   isKubeSync,
+  isStartedByRun,
   listedServices,
   peakOf,
   type Service,
@@ -17,7 +18,7 @@ import {
 } from './evidence.ts'
 import { bakedPools } from './forecast-rollout.ts'
 import { type GroupFacts, type GroupRule, nodesText, quotedName, type Verdict } from './group-facts.ts'
-import { acceptLine, watchedServices } from './process-rules.ts'
+import { acceptLine, flagLine, portLine, watchedServices } from './process-rules.ts'
 
 export const EVIDENCE_RULES = {
   unloaded: facts =>
@@ -68,10 +69,6 @@ function sameProgramHint({ services }: GroupFacts): string {
     : ''
 }
 
-function flagLine(flag: string, name: string): string {
-  return `${flag} # in the konor run of ${name}`
-}
-
 export function isJudgeable(facts: GroupFacts, service: Service): boolean {
   const group = groupNamed(facts.view, facts.group.name) ?? {}
   return hadEnoughTraffic(service, group, facts.wallMs, () => bakedPools(facts))
@@ -83,13 +80,14 @@ function judgeCounting(facts: GroupFacts, service: Service): Verdict | undefined
   const having = (...states: readonly string[]) => reports.filter(one => states.includes(coverageOf(one)))
   const [unsupported, unread] = [having('unsupported'), reports.filter(one => one.unreadLines)]
   const without = reports.filter(one => coverageOf(one) !== 'unknown' && peakOf(one, facts.wallMs) === 0)
+  const isEnough = isJudgeable(facts, service)
   const { remedy, fix } = countingAdvice(
     facts,
     process,
     unread[0] ?? unsupported[0] ?? without[0] ?? reports[0],
+    !isEnough && without.length === reports.length,
   )
   const warning = (text: string): Verdict => ({ level: 'warn', text, fix })
-  const isEnough = isJudgeable(facts, service)
   if (!isEnough && having('unknown').length === 0) {
     const what =
       unsupported.length > 0 && without.length === reports.length
@@ -113,11 +111,11 @@ function judgeCounting(facts: GroupFacts, service: Service): Verdict | undefined
   if (unsupported.length > 0)
     return warning(`${name} cannot count requests on ${nodesText(unsupported.length)}. ${remedy}`)
   const stopped = reports.filter(one => one.countsStopped)
-  if (stopped.length > 0 && reports.every(one => one.countsStopped || without.includes(one)))
-    return warning(
-      `${name} has counted no request since a change or a restart, so a change that fails every request would commit now. ` +
-        countingAdvice(facts, process, stopped[0]).remedy,
-    )
+  if (stopped.length > 0 && reports.every(one => one.countsStopped || without.includes(one))) {
+    const advice = countingAdvice(facts, process, stopped[0], true)
+    const text = `${name} has counted no request since a change or a restart, so a change that fails every request would commit now. ${advice.remedy}`
+    return { level: 'warn', text, fix: advice.fix }
+  }
   if (!isEnough) return warning(`the agents have not reported whether ${name} counts requests. Upgrade them`)
   const note = (text: string): Verdict => ({ level: 'note', text, fix })
   if (without.length === reports.length)
@@ -139,15 +137,23 @@ function lackText({ requestsPerMinute, reports }: Service, hasNone: boolean): st
     : `has never had ${JUDGED_REQUESTS_MIN} requests within three minutes on the nodes of one wave, in the last day`
 }
 
-/** Central cannot change a program, so the only fix in a manifest is to accept the risk. */
-function countingAdvice(facts: GroupFacts, process: string, report: ServiceReport | undefined) {
+/**
+ * Central cannot change a program, so the only fix in a manifest is to accept the risk.
+ * @param seesNothing No node counts requests, so the service may have traffic that its source does not show.
+ */
+function countingAdvice(
+  facts: GroupFacts,
+  process: string,
+  report: ServiceReport | undefined,
+  seesNothing: boolean,
+) {
   const name = visibleText(process)
   const fix = acceptLine(facts, 'uncounted', `${name} serves no requests`, process)
   if (report?.unreadLines)
     return {
       remedy:
         'Over a tenth of the requests in its access log are unreadable. Describe their shape with --access-log-format',
-      fix: `${flagLine("--access-log-format '{method} {path} {status}'", name)}. This is an example: the output of that konor run has the format that fits its log`,
+      fix: `${flagLine("--access-log-format '{method} {path} {status}'", name)}. This is an example: with --access-log, the output of that konor run has the format that fits its log`,
     }
   if (report && isKubeSync(report)) {
     const remedy = report.canary
@@ -161,21 +167,20 @@ function countingAdvice(facts: GroupFacts, process: string, report: ServiceRepor
       fix: `${flagLine('--access-log FILE', name)}. Or correct its --scrape`,
     }
   if (report?.requests === 'unsupported' && report.wrapper)
-    return {
-      remedy: 'Give konor run --access-log or --scrape',
-      fix: report.withoutCommand
-        ? flagLine('--access-log FILE', name)
-        : `${flagLine('--access-log -', name)}. If it logs to a file, name that file`,
-    }
-  if (report?.requests === 'unsupported')
-    return { remedy: 'Upgrade its SDK, or give konor run --access-log or --scrape', fix }
+    return isStartedByRun(report)
+      ? { remedy: 'Give konor run --port, --access-log or --scrape', fix: portLine(name) }
+      : { remedy: 'Give konor run --access-log or --scrape', fix: flagLine('--access-log FILE', name) }
+  if (report?.requests === 'unsupported') return { remedy: 'Upgrade its SDK, or give konor run --port', fix }
   if (report?.traffic?.peak === 0 && report.traffic.perHour > 0)
-    return { remedy: 'Repair it, or its log: status 0 counts as no response', fix }
+    return { remedy: 'Repair it. Status 0 counts as no response', fix }
+  const traffic = 'It needs steady traffic that is no health probe, such as a smoke test every few seconds'
+  if (report && isStartedByRun(report))
+    return {
+      remedy: `${traffic}. With --port, konor run counts its HTTP/1 requests, also those that hang. If it serves none, accept this risk`,
+      fix: seesNothing ? `${portLine(name)}, unless it has that flag` : fix,
+    }
   const check = report?.wrapper
     ? "check its log level, and what konor run prints about its access log or metrics. An unknown log needs --access-log-format, such as '{method} {path} {status}'"
     : "add the SDK's HTTP middleware, or call countRequest"
-  return {
-    remedy: `It needs steady traffic that is no health probe, such as a smoke test every few seconds. If it has traffic, ${check}`,
-    fix,
-  }
+  return { remedy: `${traffic}. If it has traffic, ${check}`, fix }
 }

@@ -80,6 +80,11 @@ export function isKubeSync({ process, slow }: Pick<ProcessReport, 'process' | 's
   return slow === true && process === 'kube-sync'
 }
 
+/** Only such a service can have `--port`. Its report does not show whether it has. */
+export function isStartedByRun({ wrapper, withoutCommand }: ServiceReport): boolean {
+  return wrapper === true && withoutCommand !== true
+}
+
 /** In a group that lists its services, any other process may be a script. */
 export function listedServices(
   { processes = [] }: Pick<GroupContext, 'processes'>,

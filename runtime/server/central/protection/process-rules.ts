@@ -9,7 +9,7 @@ import { optionsOfChain } from '../link-host/desired-state.ts'
 import { gapsOf, isStalled } from './forecast-rollout.ts'
 import { type Fleet, type GroupFacts, type GroupRule, quotedName, type Verdict } from './group-facts.ts'
 import { requestJudgeOf } from './policy-rules.ts'
-import { listedServices, type Service, type ServiceReport } from './evidence.ts'
+import { isStartedByRun, listedServices, type Service, type ServiceReport } from './evidence.ts'
 import { tokenFix } from './token-fix.ts'
 
 const NAMES_MAX = 3
@@ -86,7 +86,7 @@ export const PROCESS_RULES = {
       if (without.length === 0) return []
       const name = visibleText(process)
       const remedy = without.some(one => one.wrapper)
-        ? 'Use --access-log, or metrics with a route label'
+        ? `Use ${without.some(isStartedByRun) ? '--port' : '--access-log'}, or metrics with a route label`
         : without.some(one => one.slow)
           ? 'Let the pods publish metrics with a route label'
           : 'Upgrade its SDK. If it calls countRequest, add a second call with a route'
@@ -103,10 +103,13 @@ export const PROCESS_RULES = {
       const without = reports.filter(one => one.withoutDurations)
       if (without.length === 0) return []
       const name = visibleText(process)
+      const text = `${name} reports no durations, so a change that makes it slow commits`
+      if (!without.some(isStartedByRun))
+        return { level: 'note', text, fix: `# ${timingAdvice(without)}`, process }
       return {
         level: 'note',
-        text: `${name} reports no durations, so a change that makes it slow commits`,
-        fix: `# ${timingAdvice(without)}`,
+        text: `${text}. So does one that makes some requests hang. --port sees both, for HTTP/1`,
+        fix: `${portLine(name)}, in place of any --access-log or --scrape`,
         process,
       }
     }),
@@ -185,7 +188,15 @@ function timingAdvice(reports: readonly ServiceReport[]): string {
 
 function runCommand({ group }: GroupFacts, process: string | undefined): string {
   const name = process === undefined ? 'NAME' : quotedName(process, 'shell')
-  return `konor run --group ${group.name} --process ${name} --access-log - -- COMMAND`
+  return `konor run --group ${group.name} --process ${name} -- COMMAND # add --port PORT for a web service`
+}
+
+export function flagLine(flag: string, name: string): string {
+  return `${flag} # in the konor run of ${name}`
+}
+
+export function portLine(name: string): string {
+  return flagLine('--port PORT', name)
 }
 
 function processesLine(names: readonly string[]): string {
