@@ -55,10 +55,11 @@ test('eight commands protect an unchanged service, and a harmful value stays in 
   const printed = (await run(init)).match(/^KONOR_TOKEN=.*/gm) ?? []
   const [staging = '', prod = ''] = printed.map(line => /=(\S+)/.exec(line)?.[1])
   const pasted = nodes.replace('STAGING_TOKEN', staging).replaceAll('PROD_TOKEN', prod)
+  const onOnePort = pasted.replaceAll(/--port \S+/g, '--port 3000')
   t.deepEqual(
-    printed.map(line => pasted.split(line).length - 1),
+    printed.map(line => onOnePort.split(line).length - 1),
     [1, 3],
-    'the page uses the commands as they are printed',
+    'the page uses the commands as they are printed, except for their ports',
   )
   await run(pasted)
   await run(traffic)
