@@ -1,16 +1,16 @@
 import { KonorError } from './errors/konor-error.ts'
 
 /**
- * The version of the fold, which covers statecharts, guards, commands and the canonical form. Increase it with every
- * change that could fold the same records to different bytes. Each record stores its fold version and always replays
- * under it. The tests replay a golden journal for every version.
+ * The version of the fold, which covers statecharts, guards, commands and the canonical form. It rises once for each
+ * release that could fold the same records to different bytes. Each record stores its fold version and always replays
+ * under it. The tests replay a golden journal for every released version.
  */
 export const FOLD_VERSION = 36
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
- * these names, never against a number. Add a new change under a new version. Each entry needs a journal of an older
- * build that depends on it (`runtime/core/kernel/README.md`).
+ * these names, never against a number. Add a change under the unreleased version. Each entry needs a journal of an
+ * older build that depends on it (`runtime/core/kernel/README.md`).
  */
 export const SINCE = {
   // Version 2 is the oldest in any journal. Rollouts count nodes that are fetching a candidate, a job rolls back a

@@ -1,11 +1,10 @@
-// One golden journal per fold version. Each line is a record with base64 payload and outputs, and the last line is the
-// state hash. `KONOR_ACCEPT=1` writes the file for a new version. It must never change afterwards.
+// One golden journal for each released fold version, and for the current one. Each line is a record with base64 payload
+// and outputs, and the last line is the state hash. A released version's file must never change.
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
-import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
 import { customStatechartNamed } from '../../../policies/kit/policy-statechart.ts'
 import { REGISTRY } from '../../modules.ts'
 import { type FoldableRecord, Kernel } from '../kernel/kernel.ts'
@@ -15,8 +14,6 @@ import { encodeState } from '../kernel/state-codec.ts'
 
 /** The fold versions that releases wrote. */
 export const RELEASED_VERSIONS: readonly number[] = [2, 5, 11, 15, 19, 25, 27, 30, 33, 35]
-/** The slow tier replays the others. */
-export const QUICK_VERSIONS: ReadonlySet<number> = new Set([...RELEASED_VERSIONS, FOLD_VERSION])
 
 type Line = Omit<FoldableRecord, 'payload' | 'outputs'> & Record<'payload' | 'outputs', string>
 

@@ -25,9 +25,9 @@ import {
 import { runUpgradeScenario } from '../../platform/deployments/controllers/fake-upgrades.test.kit.ts'
 import { recordStacks } from './stack-scenario.test.kit.ts'
 import { type ClusterAction, PRELUDE, ScenarioRunner } from './scenario.test.kit.ts'
-import { goldenPath, QUICK_VERSIONS, replaysIdentically } from './golden-journal.test.kit.ts'
+import { goldenPath, RELEASED_VERSIONS, replaysIdentically } from './golden-journal.test.kit.ts'
 
-for (const version of QUICK_VERSIONS)
+for (const version of new Set([...RELEASED_VERSIONS, FOLD_VERSION]))
   test(`the golden journal of fold version ${version} replays identically`, async t => {
     const path = goldenPath(version)
     if (process.env['KONOR_ACCEPT'] === '1' && version === FOLD_VERSION && !existsSync(path))
