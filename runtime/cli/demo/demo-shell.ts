@@ -1,3 +1,5 @@
+import { shellWord } from '../../lib/text/shell-word.ts'
+
 /**
  * Returns a script for bash and zsh that defines `konor`, because a fresh clone has none on its PATH. The user's own
  * context and key would override `variables`, and could send a bad value to a real cluster, so it unsets them.
@@ -9,8 +11,4 @@ export function shellScript(konor: readonly string[], variables: Readonly<Record
     `function konor { ${konor.map(shellWord).join(' ')} "$@"; }`,
     '',
   ].join('\n')
-}
-
-export function shellWord(text: string): string {
-  return /^[\w/.:-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
 }

@@ -15,7 +15,7 @@ import {
   startDemoCluster,
 } from './demo-cluster.ts'
 import { DEMO_ADDRESS, DEMO_DEPLOYMENT, DEMO_OFFER } from './demo-offer.ts'
-import { shellWord } from './demo-shell.ts'
+import { shellWord } from '../../lib/text/shell-word.ts'
 
 const SETTLE_TRIES_MAX = 200
 const SETTLE_POLL_MS = 50

@@ -89,6 +89,13 @@ export function stateValueOf(record: ActorRecord): CborValue {
   return record.snapshot.value as CborValue
 }
 
+/** Returns the state of each of a node's two regions. */
+export function nodeStateOf(record: ActorRecord<'node'>): {
+  readonly [Region in 'lifecycle' | 'liveness']: ChildStateName<'node', Region>
+} {
+  return record.snapshot.value as ReturnType<typeof nodeStateOf>
+}
+
 /** Whether the actor is in the named top-level state, and in its child state if one is named. */
 export function isInState<Kind extends string, State extends StateName<Kind>>(
   record: ActorRecord<Kind>,

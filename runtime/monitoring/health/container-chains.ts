@@ -5,7 +5,7 @@ import { nodeAddress } from '../../../actors/domain/addresses.ts'
 import { LOOP_GAP_MAX_MS, START_MAX_MS, worksNow } from '../../../actors/domain/process-health.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
-import { stateValueOf } from '../../core/kernel/actor-record.ts'
+import { nodeStateOf } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import {
   type ProcessHistory,
@@ -144,7 +144,7 @@ export class GroupContainers {
 
 function livenessOf(view: StateView, node: string): string | undefined {
   const record = view.get(nodeAddress(node))
-  return record && (stateValueOf(record) as { readonly liveness?: string }).liveness
+  return record && nodeStateOf(record).liveness
 }
 
 /** No container runs, and the last one was asked to stop. */

@@ -1,7 +1,7 @@
 import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import type { NodeContext } from '../../../actors/node/statechart.ts'
 import { groupAddress } from '../../../actors/domain/addresses.ts'
-import { contextOf, isInState, stateValueOf } from '../../core/kernel/actor-record.ts'
+import { contextOf, isInState, nodeStateOf } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { isoTime } from '../../lib/text/iso-time.ts'
@@ -58,7 +58,7 @@ function affectedNodes(view: StateView, outageKind: OutageKind): readonly Affect
   return view
     .list('node')
     .flatMap(record => {
-      const { liveness, lifecycle } = stateValueOf(record) as Readonly<Record<string, string>>
+      const { liveness, lifecycle } = nodeStateOf(record)
       const node = contextOf(record)
       const sinceMs = outageKind.sinceMs(node, liveness)
       if (sinceMs === undefined || lifecycle === 'draining' || lifecycle === 'left') return []

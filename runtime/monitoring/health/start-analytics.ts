@@ -3,7 +3,7 @@ import { nodeAddress, subscriptionAddress } from '../../../actors/domain/address
 import { pathAfterKind } from '../../../actors/domain/address.ts'
 import type { Address } from '../../../actors/domain/address.ts'
 import type { FoldedRecord, SealingLeader } from '../../core/leader/leader.ts'
-import { contextOf, isDone, isInState, stateValueOf, liveAt } from '../../core/kernel/actor-record.ts'
+import { contextOf, isDone, isInState, nodeStateOf, liveAt } from '../../core/kernel/actor-record.ts'
 import { runAtOnce, type Sliced } from '../../core/kernel/slices.ts'
 import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
@@ -193,7 +193,7 @@ class RunningAnalytics implements Analytics {
     const counted = new Map<string, GroupMember[]>()
     const absent = new Map<string, GroupMember[]>()
     for (const record of leader.view.list('node')) {
-      const { liveness } = stateValueOf(record) as { readonly liveness: string }
+      const { liveness } = nodeStateOf(record)
       if (isDone(record) || liveness === 'left') continue
       const { name, version, groups: belongs, sinceMs } = contextOf(record)
       // A new node has sent no heartbeat yet. Measure its silence from the time it joined.

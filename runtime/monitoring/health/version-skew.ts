@@ -1,6 +1,6 @@
 import { CLUSTER } from '../../../actors/domain/addresses.ts'
 import { versionSkew } from '../../core/contract/version-skew.ts'
-import { contextOf, isDone, stateValueOf } from '../../core/kernel/actor-record.ts'
+import { contextOf, isDone, nodeStateOf } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { SKEW } from './anomalies/skewed-versions.ts'
@@ -43,7 +43,7 @@ function skewedNodesIn(view: StateView, central: string): readonly SkewedNode[] 
     const { name, version } = contextOf(record)
     const skew = versionSkew(version, central)
     if (skew === undefined || isDone(record)) return []
-    const { liveness } = stateValueOf(record) as { readonly liveness?: string }
+    const { liveness } = nodeStateOf(record)
     return liveness === 'offline' ? [] : [{ name, version, skew }]
   })
 }

@@ -2,7 +2,7 @@
 
 import { CLUSTER, nodeAddress, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
 import { type Instruction, send } from '../../../../actors/domain/instruction.ts'
-import { contextAt, contextOf, isDone, isInState, stateValueOf, liveAt } from '../../kernel/actor-record.ts'
+import { contextAt, contextOf, isDone, isInState, nodeStateOf, liveAt } from '../../kernel/actor-record.ts'
 import type { CommandHandler } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { mayBeAbsent } from './absence.ts'
@@ -37,7 +37,7 @@ export function mayBeForgotten(view: StateView, node: string): boolean {
   const record = liveAt(view, nodeAddress(node))
   if (record === undefined) return false
   const { ephemeral, groups } = contextOf(record)
-  const { liveness } = stateValueOf(record) as { readonly liveness: string }
+  const { liveness } = nodeStateOf(record)
   if (ephemeral !== true || (liveness !== 'left' && liveness !== 'offline')) return false
   return Object.keys(groups).every(group => {
     const subscription = view.get(subscriptionAddress(group, node))

@@ -8,6 +8,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupsLayering } from '../state-queries.ts'
 import type { DocumentChange } from './declare-body.ts'
 import { refuse } from './refusals.ts'
+import { formatNames } from '../../../lib/text/format-names.ts'
 
 /** Maximum number of names in an error message. The rest are only counted. */
 export const USERS_NAMED_MAX = 10
@@ -16,7 +17,7 @@ export const USERS_NAMED_MAX = 10
 export function refuseListedSet(view: StateView, path: string, audit: Audit): CommandResult | undefined {
   const groups = groupsListing(view, path)
   if (groups.length === 0) return undefined
-  const message = `${path} is listed by ${formatNames(groups, 'group')}, whose processes would lose its keys`
+  const message = `${path} is listed by ${namesWithNoun(groups, 'group')}, whose processes would lose its keys`
   const details = { groups: groups.slice(0, USERS_NAMED_MAX), count: groups.length }
   return refuse('KONOR_ENGINE_IN_USE', message, details, audit)
 }
@@ -46,7 +47,7 @@ export function refuseOwningNamespace(
     address => ownerOf(view, address) === path,
   )
   if (owned.length === 0) return undefined
-  const message = `Namespace ${path} owns ${formatNames(owned, 'document')}: delete them, or change their metadata.namespace`
+  const message = `Namespace ${path} owns ${namesWithNoun(owned, 'document')}: delete them, or change their metadata.namespace`
   return refuse('KONOR_ENGINE_IN_USE', message, { path }, audit)
 }
 
@@ -58,7 +59,7 @@ export function refuseGroupWithNodes(
 ): CommandResult | undefined {
   const nodes = nodesIn(view, group)
   if (nodes.length === 0) return undefined
-  const message = `group ${group} has ${formatNames(nodes, 'node')}, whose processes would lose their configuration`
+  const message = `group ${group} has ${namesWithNoun(nodes, 'node')}, whose processes would lose their configuration`
   const details = { nodes: nodes.slice(0, USERS_NAMED_MAX), count: nodes.length }
   return refuse('KONOR_ENGINE_IN_USE', message, details, audit)
 }
@@ -71,7 +72,7 @@ export function refuseUpstreamGroup(view: StateView, group: string, audit: Audit
       !isDone(one) && contextOf(one).after?.groups.includes(group) === true ? contextOf(one).name : [],
     )
   if (groups.length === 0) return undefined
-  const message = `group ${group} is in spec.after of ${formatNames(groups, 'group')}, which would receive changes without waiting`
+  const message = `group ${group} is in spec.after of ${namesWithNoun(groups, 'group')}, which would receive changes without waiting`
   const details = { groups: groups.slice(0, USERS_NAMED_MAX), count: groups.length }
   return refuse('KONOR_ENGINE_IN_USE', message, details, audit)
 }
@@ -98,7 +99,7 @@ export function refuseOnlyNamespace(
     const why = `without Namespace ${path}, every API key could read and change the deployments below it`
     return hasStacks ? refuse('KONOR_ENGINE_IN_USE', why, { path }, audit) : undefined
   }
-  const sets = formatNames(opened, 'ConfigSet')
+  const sets = namesWithNoun(opened, 'ConfigSet')
   const message = `without Namespace ${path}, every API key could read and change ${sets}, and read their history`
   const details = { sets: opened.slice(0, USERS_NAMED_MAX), count: opened.length }
   return refuse('KONOR_ENGINE_IN_USE', message, details, audit)
@@ -121,7 +122,7 @@ export function refuseNamespaceOfMachines(
   )
   const users = Object.entries({ node: nodes, token: tokens, group: groups })
     .filter(([, names]) => names.length > 0)
-    .map(([what, names]) => formatNames(names.toSorted(), what))
+    .map(([what, names]) => namesWithNoun(names.toSorted(), what))
   if (users.length === 0) return undefined
   const message = `the nodes of ${path} are used by ${users.join('; ')}: a new Namespace at this path would gain control of them`
   return refuse('KONOR_ENGINE_IN_USE', message, { path }, audit)
@@ -133,8 +134,6 @@ export function hasBelow(view: StateView, kind: 'stack' | 'configset', path: str
 }
 
 /** Formats a list, such as `the nodes n1, n2 and 40 more`. */
-export function formatNames(names: readonly string[], what: string): string {
-  const more = names.length - USERS_NAMED_MAX
-  const listed = names.slice(0, USERS_NAMED_MAX).join(', ')
-  return `the ${what}${names.length === 1 ? '' : 's'} ${listed}${more > 0 ? ` and ${more} more` : ''}`
+export function namesWithNoun(names: readonly string[], what: string): string {
+  return `the ${what}${names.length === 1 ? '' : 's'} ${formatNames(names, USERS_NAMED_MAX)}`
 }

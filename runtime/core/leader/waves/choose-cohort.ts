@@ -26,7 +26,7 @@ import { toDelta } from '../../../../actors/rollout/selection-delta.ts'
 import { isTracked } from '../../../../actors/rollout/track-places.ts'
 import { gatherEvidence } from '../../../../actors/rollout/wave-evidence.ts'
 import { chooseNodes, type EligibleNode } from '../../../../policies/kit/choose-nodes.ts'
-import { contextAt, contextOf, isInState, liveAt, stateValueOf } from '../../kernel/actor-record.ts'
+import { contextAt, contextOf, isInState, liveAt, nodeStateOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { affectedAmong, changesBundle } from './affected-nodes.ts'
 import { chooseWithPlaces } from './choose-with-places.ts'
@@ -74,7 +74,7 @@ function fleetOf(view: StateView, rollout: RolloutContext): Fleet {
     isSuspect(node) {
       const record = view.get(nodeAddress(node))
       return (
-        record !== undefined && (stateValueOf(record) as { readonly liveness: string }).liveness === 'suspect'
+        record !== undefined && nodeStateOf(record).liveness === 'suspect'
       )
     },
     isAffected: node => changesBundle(view, node, committed, candidate),

@@ -1,7 +1,7 @@
 import type { LivenessState } from '../../../../actors/node/statechart.ts'
 import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
-import { contextOf, isDone, stateValueOf } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isDone, nodeStateOf } from '../../../core/kernel/actor-record.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import {
@@ -397,10 +397,7 @@ export class LivenessMonitor {
   #journaled(node: string): LivenessState | undefined {
     const record = this.#options.leader.view.get(nodeAddress(node))
     if (record === undefined || isDone(record)) return undefined
-    const { lifecycle, liveness } = stateValueOf(record) as {
-      readonly lifecycle: string
-      readonly liveness: string
-    }
+    const { lifecycle, liveness } = nodeStateOf(record)
     return lifecycle === 'left' ? undefined : (liveness as LivenessState)
   }
 

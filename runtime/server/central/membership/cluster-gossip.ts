@@ -9,7 +9,7 @@ import type { Logger } from '../../../lib/ports/logger.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import type { HeartbeatSink } from '../../../monitoring/health/health-fleet.ts'
 import { memberIdOf } from '../../../network/gossip/wire/member-identity.ts'
-import { type ActorRecord, contextOf, isDone, stateValueOf } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone, nodeStateOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { CentralMember } from './central-member.ts'
 import {
@@ -264,8 +264,8 @@ interface Entry {
 }
 
 /** Whether the journal has this node as alive or suspect. */
-export function countsAsLive(record: ActorRecord | undefined): boolean {
-  const liveness = record && (stateValueOf(record) as { readonly liveness: string }).liveness
+export function countsAsLive(record: ActorRecord<'node'> | undefined): boolean {
+  const liveness = record && nodeStateOf(record).liveness
   return liveness === 'alive' || liveness === 'suspect'
 }
 

@@ -10,7 +10,7 @@ import {
   contextOf,
   isDone,
   isInState,
-  stateValueOf,
+  nodeStateOf, stateValueOf,
 } from '../../../core/kernel/actor-record.ts'
 import type { LinkHost } from '../link-host/agent-links.ts'
 import type { ClusterGossip } from '../membership/cluster-gossip.ts'
@@ -105,7 +105,7 @@ function groupState(record: ActorRecord): string {
  * page.
  */
 function livenessOf(view: Leader['view'], record: ActorRecord<'node'>): string {
-  const { liveness } = stateValueOf(record) as { readonly liveness: string }
+  const { liveness } = nodeStateOf(record)
   if (liveness !== 'offline') return liveness
   const { name, groups } = contextOf(record)
   const isCounted = Object.keys(groups).some(group => {

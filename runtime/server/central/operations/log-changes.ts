@@ -7,6 +7,7 @@ import type { Output } from '../../../core/kernel/input.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import { undoneRevision } from '../reads/job-view.ts'
+import { formatNames } from '../../../lib/text/format-names.ts'
 
 /** Maximum paths or groups per log line. The job lists all of them. */
 export const NAMES_MAX = 8
@@ -83,10 +84,10 @@ function jobFields(view: StateView, id: string, entry: LoggedEntry | undefined):
   return {
     by: job.by,
     action: entry?.action ?? job.kind,
-    what: formatNames([...new Set(changed)]) ?? entry?.resource,
+    what: formatNames([...new Set(changed)], NAMES_MAX) || entry?.resource,
     why: job.message ?? titleOf(view, request),
     request,
-    groups: formatNames(outcomes.map(one => outcomeText(view, id, one))),
+    groups: formatNames(outcomes.map(one => outcomeText(view, id, one)), NAMES_MAX) || undefined,
     reason: causeOf(outcomes),
     code: job.error?.code,
     tookMs: finishedAtMs === null ? undefined : Math.max(0, finishedAtMs - createdAtMs),
@@ -110,8 +111,3 @@ function titleOf(view: StateView, request: string | undefined): string | undefin
   return (record && contextOf(record).title) || undefined
 }
 
-function formatNames(names: readonly string[]): string | undefined {
-  if (names.length === 0) return undefined
-  const more = names.length > NAMES_MAX ? `, and ${names.length - NAMES_MAX} more` : ''
-  return `${names.slice(0, NAMES_MAX).join(', ')}${more}`
-}

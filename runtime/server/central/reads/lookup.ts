@@ -1,5 +1,5 @@
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
-import { type ActorRecord, stateValueOf } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, nodeStateOf, stateValueOf } from '../../../core/kernel/actor-record.ts'
 import type { Liveness } from '../../../core/contract/views.ts'
 
 /** Creates a not-found error. `why` explains what happened to the resource, if known. */
@@ -23,7 +23,7 @@ export function stateText(record: ActorRecord): string {
 }
 
 /** Returns the journaled liveness. A removed node counts as `left`. */
-export function livenessOf(record: ActorRecord): Liveness {
-  const { liveness } = stateValueOf(record) as { readonly liveness: Liveness | 'gone' }
+export function livenessOf(record: ActorRecord<'node'>): Liveness {
+  const { liveness } = nodeStateOf(record)
   return liveness === 'gone' ? 'left' : liveness
 }

@@ -3,7 +3,7 @@ import { groupAddress, nodeAddress, subscriptionAddress } from '../../../../acto
 import type { LinkFault } from '../../../../actors/node/statechart.ts'
 import { versionSkew } from '../../../core/contract/version-skew.ts'
 import type { NodeView } from '../../../core/contract/views.ts'
-import { type ActorRecord, contextAt, contextOf, stateValueOf } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextAt, contextOf, nodeStateOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
@@ -20,7 +20,7 @@ import { processCause } from '../../../core/leader/parse-cause.ts'
  */
 export function nodeView(view: StateView, record: ActorRecord<'node'>, centralVersion?: string): NodeView {
   const node = contextOf(record)
-  const { lifecycle } = stateValueOf(record) as { readonly lifecycle: NodeView['lifecycle'] }
+  const { lifecycle } = nodeStateOf(record)
   const subscriptions = Object.keys(node.groups)
     .sort()
     // A node still lists a deleted group, which has no subscription.

@@ -2,7 +2,7 @@ import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { parseLinkAddress } from '../../../network/links/link.ts'
-import { contextOf, isDone, stateValueOf } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isDone, nodeStateOf } from '../../../core/kernel/actor-record.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
 import { submitPlain, type WritesContext, isAuthorized } from './writes-context.ts'
 
@@ -76,7 +76,5 @@ function refuseUnreachable(address: string): void {
 
 function lifecycleOf({ leader }: WritesContext, name: string): string | undefined {
   const record = leader.view.get(nodeAddress(name))
-  return record === undefined
-    ? undefined
-    : (stateValueOf(record) as { readonly lifecycle?: string }).lifecycle
+  return record && nodeStateOf(record).lifecycle
 }

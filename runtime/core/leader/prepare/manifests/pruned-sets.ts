@@ -9,7 +9,7 @@ import { resourcesNeededBy } from '../../../manifest/document-references.ts'
 import { DOCUMENTS_MAX } from '../../../manifest/manifest-bounds.ts'
 import type { ManifestDocument } from '../../../manifest/manifest-document.ts'
 import type { SetChange } from '../../commands/declare-body.ts'
-import { formatNames, groupsListing, USERS_NAMED_MAX } from '../../commands/in-use.ts'
+import { namesWithNoun, groupsListing, USERS_NAMED_MAX } from '../../commands/in-use.ts'
 import type { JobRequest, Preparation } from '../../preparation.ts'
 import { configSetAddress } from '../../../../../actors/domain/address.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../../planner/observed.ts'
@@ -158,7 +158,7 @@ function refuseTooMany({ prefix, isForced }: PruneOptions, paths: readonly strin
   if (isForced || !isMassDeletion(paths.length, present)) return
   throw new KonorError(
     'KONOR_ENGINE_NOT_POSSIBLE',
-    `${what}: ${formatNames(paths, 'path')}. Check the directory and the prefix. To delete more than half of the ConfigSets at once, add --force-prune`,
+    `${what}: ${namesWithNoun(paths, 'path')}. Check the directory and the prefix. To delete more than half of the ConfigSets at once, add --force-prune`,
   )
 }
 
@@ -181,7 +181,7 @@ function refuseSetsInUse(
     const added = [...declared].flatMap(([name, needed]) => (needed.has(configSetAddress(path)) ? name : []))
     if (kept.length + added.length === 0) continue
     const names = [...added, ...kept.filter(isVisible)]
-    const users = names.length === 0 ? 'a group' : formatNames(names, 'group')
+    const users = names.length === 0 ? 'a group' : namesWithNoun(names, 'group')
     // Deleting groups does not help while the files themselves list the path.
     const leftover = added.length > 0 ? [] : [...new Set(paths.flatMap(undeclaredUsers))].filter(isVisible)
     throw new KonorError(
