@@ -5,7 +5,8 @@ import { type ChangeAt, ROUTE_DAY_MS, type RouteChange } from '../../../actors/d
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { isSoakingIn } from './stalled-waits.ts'
-import { isUndo, lastChange, revertedBy } from './suspected-change.ts'
+import { lastChange, revertedBy } from './suspected-change.ts'
+import { mitigationOfRevision } from './mitigation.ts'
 
 export function routeChanges(view: StateView, group: GroupContext, wallMs: number): ChangeAt {
   const known = new Map<Revision, RouteChange | undefined>()
@@ -37,6 +38,6 @@ function changeAt(
   const isIntended = isUrgent ?? ignoresRequests ?? revision <= failuresAcceptedUpTo
   const isOld = ageMs > ROUTE_DAY_MS && !isSoakingIn(view, group)
   const undoneBy = revertedBy(view, group, last ?? {})
-  const isExempt = isIntended || isOld || isUndo(view, change) || undoneBy !== undefined
+  const isExempt = isIntended || isOld || mitigationOfRevision(view, change).isUndo || undoneBy !== undefined
   return { revision, job, ageMs, isExempt, revertedBy: undoneBy }
 }

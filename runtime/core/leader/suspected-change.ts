@@ -2,7 +2,7 @@
 
 import { alertAddress, groupAddress, jobAddress } from '../../../actors/domain/addresses.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
-import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
+import type { GroupContext } from '../../../actors/group/context.ts'
 import { REVISIONS_KEPT_MAX } from '../../../actors/group/revisions.ts'
 import { isoTime } from '../../lib/text/iso-time.ts'
 import { undoCommand } from '../contract/stop-command.ts'
@@ -10,6 +10,7 @@ import { type NearbyJob, withSuspects } from '../contract/suspects.ts'
 import { contextAt, contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { deliversOutputs } from './output-jobs.ts'
+import { mitigationOfRevision } from './mitigation.ts'
 
 /** Maximum number of a batch's jobs that an alert lists. */
 const OTHER_JOBS_MAX = 50
@@ -54,7 +55,8 @@ export function lastChange(
   if (last.kind === 'restore') return lastChange(view, group, Math.min(last.restores ?? 0, last.revision - 1))
   if (last.job === '') return undefined
   const isFirst = last === committed.at(-1) && group.revisions.length < REVISIONS_KEPT_MAX
-  const canUndo = !isFirst && !isUndo(view, last) && view.get(jobAddress(last.job)) !== undefined
+  const canUndo =
+    !isFirst && !mitigationOfRevision(view, last).isUndo && view.get(jobAddress(last.job)) !== undefined
   const undo = canUndo && !deliversOutputs(view, last.job) ? undoCommand(last) : undefined
   return {
     job: last.job,
@@ -63,11 +65,6 @@ export function lastChange(
     ...(undo && { undo }),
     ...(last.carries && { otherJobs: last.carries.slice(0, OTHER_JOBS_MAX) }),
   }
-}
-
-export function isUndo(view: StateView, { kind, job }: GroupRevision): boolean {
-  const { undoes, immediate, broughtBack = [] } = contextAt(view, jobAddress(job)) ?? {}
-  return kind === 'rollback' || undoes !== undefined || immediate === 'undo' || broughtBack.length > 0
 }
 
 /** Whether the group has committed an undo of the change, or values from before it. */

@@ -13,8 +13,9 @@ import {
 } from '../../../actors/subscription/absences.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
-import { isReverted, isUndo } from '../../core/leader/suspected-change.ts'
+import { isReverted } from '../../core/leader/suspected-change.ts'
 import type { ProcessSample } from './anomalies/failing-process.ts'
+import { mitigationOfRevision } from '../../core/leader/mitigation.ts'
 
 /** A process that starts within this time after a change may have restarted for it. */
 const RESTART_MS_MAX = 60_000
@@ -81,7 +82,8 @@ export function changeBefore({ view, group }: GroupFacts, { after = [] }: Absenc
     const change = group.revisions.find(one => one.revision === revision)
     if (change === undefined || change.kind === 'restore' || change.isUrgent) return false
     // Only the job shows that a revision is an undo. Without it, the stop is too old for a new alert.
-    if (view.get(jobAddress(change.job)) === undefined || isUndo(view, change)) return false
+    if (view.get(jobAddress(change.job)) === undefined || mitigationOfRevision(view, change).isUndo)
+      return false
     return index === 0 || (change.outcome === 'committed' && !isReverted(view, group, change))
   })
 }

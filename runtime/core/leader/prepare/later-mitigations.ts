@@ -12,7 +12,7 @@ import { authorizeCommand } from '../commands/authorize.ts'
 import { type DeclareBody, unpackPlan } from '../commands/declare-body.ts'
 import { groupLabel, keysText, pinnedEntries } from '../committed-values.ts'
 import { declarationOf } from '../input-of.ts'
-import { isMitigation } from '../is-mitigation.ts'
+import { isMitigation, mitigationOfJob } from '../mitigation.ts'
 import { versionsAt } from '../job-scope.ts'
 import type { JobRequest, Preparation, Prepared } from '../preparation.ts'
 import { groupNamed } from '../state-queries.ts'
@@ -45,7 +45,7 @@ interface Conflict {
 
 const MITIGATIONS: ActorIndex<'job'> = {
   kind: 'job',
-  keysOf: record => (paceOf(contextOf(record)) === undefined ? [] : ['all']),
+  keysOf: record => (mitigationOfJob(contextOf(record)).isImmediate ? ['all'] : []),
 }
 
 /** Throws `KONOR_ENGINE_VERSION_MOVED` if a write would change a key or a layer that a later mitigation set. */
@@ -80,10 +80,6 @@ export function refuseEndOfLaterMitigations(
         : [...changedKeysOf(write, later), ...changedLayersOf(write, later)]
     if (conflict !== undefined) throw overtakenError(write.reader, later, conflict)
   }
-}
-
-function paceOf({ kind, immediate }: JobContext): string | undefined {
-  return kind === 'rollback' ? 'undo' : immediate
 }
 
 function changedKeysOf({ preparation, body }: Write, later: JobContext): readonly Conflict[] {
@@ -153,7 +149,7 @@ function overtakenError(reader: Reader, later: JobContext, { what, path }: Confl
   const isVisible = reader.mayList(jobAddress(later.id))
   return new KonorError(
     'KONOR_ENGINE_VERSION_MOVED',
-    `${paceOf(later)} job ${later.id} changed ${what} after this write began. Nothing was changed. A repeat of this write would end that mitigation, so first ${isVisible ? `review \`konor describe job ${later.id}\`` : 'ask its author'}`,
+    `${later.immediate ?? 'undo'} job ${later.id} changed ${what} after this write began. Nothing was changed. A repeat of this write would end that mitigation, so first ${isVisible ? `review \`konor describe job ${later.id}\`` : 'ask its author'}`,
     { details: { ...(path !== undefined && { path }), mitigation: later.id } },
   )
 }

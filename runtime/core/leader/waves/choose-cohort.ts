@@ -73,9 +73,7 @@ function fleetOf(view: StateView, rollout: RolloutContext): Fleet {
     labelsOf: node => contextAt(view, nodeAddress(node))?.labels ?? {},
     isSuspect(node) {
       const record = view.get(nodeAddress(node))
-      return (
-        record !== undefined && nodeStateOf(record).liveness === 'suspect'
-      )
+      return record !== undefined && nodeStateOf(record).liveness === 'suspect'
     },
     isAffected: node => changesBundle(view, node, committed, candidate),
   }

@@ -44,6 +44,7 @@ import type { NodeLabels } from '../../../../actors/domain/node-labels.ts'
 import { bundleFor } from '../../../../actors/domain/layering.ts'
 import { afterCommitOf } from './after-commit.ts'
 import { inheritedCrashes } from './inherited-crashes.ts'
+import { mitigationOfRevision } from '../../../core/leader/mitigation.ts'
 
 /** The timeout for processes if a policy does not set it. */
 const PREPARE_TIMEOUT_DEFAULT = '30s'
@@ -184,7 +185,7 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
     watchRequests,
     afterCommit: watchRequests ? afterCommitOf(view, context, chain) : undefined,
     immediate: [context.committed, context.candidate].flatMap(one =>
-      one !== null && isImmediate(view, one) ? one.revision : [],
+      one !== null && mitigationOfRevision(view, one).isImmediate ? one.revision : [],
     ),
     cohort: rollout?.cohort,
     inherited: rollout && inheritedCrashes(view, rollout),
@@ -205,12 +206,6 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
 /** Under `strong`, the first rollout continues after its commit. */
 function awaitsFirstValues({ committed, previous, candidate, holder }: GroupContext): boolean {
   return committed === null || (previous === null && candidate === null && holder !== null)
-}
-
-/** An undo that has to pass the waves is an ordinary candidate. */
-function isImmediate(view: StateView, { isUrgent, kind, job }: GroupRevision): boolean {
-  if (isUrgent === true || kind === 'restore' || kind === 'rollback') return true
-  return contextAt(view, jobAddress(job))?.immediate !== undefined
 }
 
 /** Narrows a group's desired state to one node, using its subscription and its token labels. */

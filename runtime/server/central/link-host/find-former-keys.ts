@@ -6,11 +6,11 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { tokenLabelsOf } from '../../../core/leader/commands/machine-rights.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
-import { isUndo } from '../../../core/leader/suspected-change.ts'
 import { mapInBlob } from '../../../core/manifest/canonical-entries.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { FORMER_KEYS_MAX, type FormerKey, type FormerKeysQuery } from '../../../network/links/former-keys.ts'
 import { groupsOf } from './desired-state.ts'
+import { mitigationOfRevision } from '../../../core/leader/mitigation.ts'
 
 /** One query reads the newest bundles up to this total size. */
 const READ_BYTES_MAX = 32 * 2 ** 20
@@ -70,7 +70,7 @@ function undoTargetOf(
   one: GroupRevision,
   oldestFirst: readonly GroupRevision[],
 ): number | undefined {
-  if (one.restores !== undefined || !isUndo(view, one)) return one.restores
+  if (one.restores !== undefined || !mitigationOfRevision(view, one).isUndo) return one.restores
   const undone = contextAt(view, jobAddress(one.job))?.undoes
   return (oldestFirst.find(({ job }) => job === undone) ?? one).revision - 1
 }

@@ -10,7 +10,8 @@ import {
   contextOf,
   isDone,
   isInState,
-  nodeStateOf, stateValueOf,
+  nodeStateOf,
+  stateValueOf,
 } from '../../../core/kernel/actor-record.ts'
 import type { LinkHost } from '../link-host/agent-links.ts'
 import type { ClusterGossip } from '../membership/cluster-gossip.ts'

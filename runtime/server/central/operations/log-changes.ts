@@ -87,7 +87,11 @@ function jobFields(view: StateView, id: string, entry: LoggedEntry | undefined):
     what: formatNames([...new Set(changed)], NAMES_MAX) || entry?.resource,
     why: job.message ?? titleOf(view, request),
     request,
-    groups: formatNames(outcomes.map(one => outcomeText(view, id, one)), NAMES_MAX) || undefined,
+    groups:
+      formatNames(
+        outcomes.map(one => outcomeText(view, id, one)),
+        NAMES_MAX,
+      ) || undefined,
     reason: causeOf(outcomes),
     code: job.error?.code,
     tookMs: finishedAtMs === null ? undefined : Math.max(0, finishedAtMs - createdAtMs),
@@ -110,4 +114,3 @@ function titleOf(view: StateView, request: string | undefined): string | undefin
   const record = request === undefined ? undefined : view.get(requestAddress(request))
   return (record && contextOf(record).title) || undefined
 }
-

@@ -18,6 +18,7 @@ import { differingKeys, tokenLabelsOf } from '../../../core/leader/differing-key
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { type DeliveryState, deliveryStateOf, nameNodes, type WantedValues } from './delivery-state.ts'
 import { committedBefore, type LayerReading, layersOf, mayRead } from './revision-layers.ts'
+import { mitigationOfJob } from '../../../core/leader/mitigation.ts'
 
 /** Maximum groups that a job's note describes. */
 const GROUPS_NOTED_MAX = 10
@@ -40,7 +41,7 @@ interface Result {
 /** Implements `Control.withDelivery`. */
 export async function withDelivery(reading: LayerReading, shown: JobView): Promise<JobView> {
   const job = contextAt(reading.view, jobAddress(shown.id))
-  if (job === undefined || (job.immediate === undefined && job.kind !== 'rollback')) return shown
+  if (job === undefined || !mitigationOfJob(job).isImmediate) return shown
   // A replaced job has the outcomes of its successor, which delivered other values.
   if (job.supersededBy !== null) return shown
   const groups: GroupOutcome[] = []

@@ -12,6 +12,7 @@ import { differingKeys, tokenLabelsOf } from '../../../core/leader/differing-key
 import { versionOfJob, versionsAt } from '../../../core/leader/job-scope.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { committedBefore, type LayerReading, layersOf, mayRead } from './revision-layers.ts'
+import { mitigationOfRevision } from '../../../core/leader/mitigation.ts'
 
 const AWAITING_RESTART: ActorIndex<'sub'> = {
   kind: 'sub',
@@ -63,7 +64,7 @@ async function keysOfOutcome(
       : differingKeys([await stackOf(one), await stackOf(other)], hosts, named)
 
   // An undo also replaces the values of a candidate, with which a process may have started.
-  const isUndo = job.undoes !== undefined || job.kind === 'rollback'
+  const { isUndo } = mitigationOfRevision(reading.view, own)
   const stopped = isUndo ? group.revisions.find(one => one.revision < own.revision) : undefined
   const changed = new Set([...(await differing(before, own)), ...(await differing(stopped ?? own, own))])
   if (changed.size === 0) return []

@@ -10,6 +10,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { versionsAt } from '../../../core/leader/job-scope.ts'
 import { groupsLayering } from '../../../core/leader/state-queries.ts'
 import { NO_ENTRIES_DIGEST } from '../../../core/planner/observed.ts'
+import { mitigationOfJob } from '../../../core/leader/mitigation.ts'
 
 /** Maximum number of reversals per path that a write is compared with. The newest count. */
 const REVERSALS_MAX = 50
@@ -62,8 +63,7 @@ function undoneVersions(
   return versions.flatMap((version, index) => {
     const before = versions[index + 1]
     const job = contextAt(view, jobAddress(version.job))
-    if (before === undefined || before.deleted || job === undefined) return []
-    if (job.immediate !== 'undo' && job.undoes === undefined && job.broughtBack === undefined) return []
+    if (before === undefined || before.deleted || job === undefined || !mitigationOfJob(job).isUndo) return []
     const committedDigests = (): readonly Digest[] =>
       groups.flatMap(({ revisions }) =>
         revisions.flatMap(({ outcome, pins: { [path]: pin } }) =>

@@ -30,6 +30,11 @@ export interface GatedJob {
   readonly caller: Caller | undefined
 }
 
+/** Whether the job's plan commits at once, so that the gate can only warn. */
+export function isExempt({ delivery: { job } }: GatedJob): boolean {
+  return job.immediate === 'undo' || job.isGoingBack === true
+}
+
 /** The result for a group past a condition's work limit. The job checks it again in a plan for that group alone. */
 export const NOT_CHECKED = 'its values have not been checked yet'
 

@@ -45,6 +45,7 @@ import {
   type GatedJob,
   type GroupCheck,
   type GroupValues,
+  isExempt,
   type LayerValues,
   NOT_CHECKED,
 } from './gate-condition.ts'
@@ -73,12 +74,12 @@ export function* checkGate(
   job: GatedJob,
   compiled: Compiled,
 ): Sliced<readonly GateRefusal[]> {
-  return isUndo(job) ? [] : yield* refusalsOf(preparation, job, compiled)
+  return isExempt(job) ? [] : yield* refusalsOf(preparation, job, compiled)
 }
 
 /** Returns the warnings for the caller of an undo that would fail a condition. */
 export function undoGateWarnings(job: GatedJob | undefined, compiled: Compiled): LaterWarnings | undefined {
-  if (job?.caller === undefined || !isUndo(job)) return undefined
+  if (job?.caller === undefined || !isExempt(job)) return undefined
   const { principal } = job.caller
   return preparation => {
     const refusals = runAtOnce(refusalsOf(preparation, job, compiled)).filter(
@@ -161,10 +162,6 @@ export function refuseDependentUrgency(
   if (refusal === undefined) return
   const message = `this urgent change replaces a value of job ${narrowed}, and without that job's other values ${refusal.cause}. Add those values to this change`
   throw new KonorError('KONOR_ENGINE_INVALID', message, { details: { job: narrowed } })
-}
-
-function isUndo({ delivery: { job } }: GatedJob): boolean {
-  return job.immediate === 'undo' || job.isGoingBack === true
 }
 
 function checkOf(preparation: Preparation, job: GatedJob): GroupCheck | undefined {

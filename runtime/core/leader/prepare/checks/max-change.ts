@@ -18,11 +18,11 @@ import { MANIFEST_ACTIONS, PROMOTE_ACTION } from '../../commands/declare-body.ts
 import { keysText, pinnedEntries, valueIn } from '../../committed-values.ts'
 import type { JobRequest, Preparation } from '../../preparation.ts'
 import { groupsLayering } from '../../state-queries.ts'
-import { isUndo } from '../../suspected-change.ts'
 import { agreedBaseline, baselineOf } from '../versions/baseline.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
 import type { PathRequest } from '../versions/edited-set.ts'
 import { sizeChangeText, sizeOf, type ValueSize } from './value-size.ts'
+import { mitigationOfRevision } from '../../mitigation.ts'
 
 /** The actions whose values a user or a generator has just written. Undos and retries have other actions. */
 const WRITES: ReadonlySet<string> = new Set([...MANIFEST_ACTIONS, 'config.change', PROMOTE_ACTION])
@@ -208,7 +208,7 @@ function wasCommitted(preparation: Preparation, path: string, limited: Limited, 
       // A history lists the newest revision first.
       const newest = history.findIndex(({ pins }) => matches(pins[path]))
       const next = history[newest - 1]
-      return newest !== -1 && (next === undefined || !isUndo(preparation.view, next))
+      return newest !== -1 && (next === undefined || !mitigationOfRevision(preparation.view, next).isUndo)
     })
   )
 }

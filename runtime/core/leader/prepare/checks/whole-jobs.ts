@@ -13,7 +13,7 @@ import { changedKeys } from '../../../manifest/edit-entries.ts'
 import { memoized } from './schema-check.ts'
 import { declaredChange, entriesOfVersion, versionOfJob, versionsAt } from '../../job-scope.ts'
 import { groupNamed } from '../../state-queries.ts'
-import type { GateCondition } from './gate-condition.ts'
+import { type GateCondition, isExempt } from './gate-condition.ts'
 import type { Preparation } from '../../preparation.ts'
 import { agreeAt, changeVersions, editedKeys, type Patch, patchOf } from '../versions/patches.ts'
 import { committedRevisions, entriesIn, ranBefore } from '../versions/ran-before.ts'
@@ -59,8 +59,9 @@ interface IncompleteJob extends Split {
 type Bases = readonly { readonly path: string; readonly baseVersion: number }[]
 
 /** An undo is checked before it is accepted, with `removedInPart`, because it may not wait. */
-export const wholeJobsCondition: GateCondition = (preparation, { delivery: { job, declared } }) => {
-  if (job.immediate === 'undo' || job.isGoingBack === true) return undefined
+export const wholeJobsCondition: GateCondition = (preparation, gated) => {
+  if (isExempt(gated)) return undefined
+  const { job, declared } = gated.delivery
   const { view } = preparation
   const check = new WholeJobs(preparation)
   const stored = contextAt(view, jobAddress(job.id))
