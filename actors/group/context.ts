@@ -10,13 +10,8 @@ import type { Revision } from '../domain/revision.ts'
 import type { BusyTime } from '../domain/traffic.ts'
 import type { BrokenRoute } from '../domain/route-counts.ts'
 import type { LayerEdit, Layering } from '../domain/layering.ts'
-import type { AfterSpec, SoakOnsets } from '../domain/group-order.ts'
-
-/**
- * Default time after which an offline node counts as absent. It exceeds a reboot or a deployment, but does not stall
- * rollouts for long.
- */
-export const ABSENT_AFTER_DEFAULT = '1h'
+import type { SoakOnsets } from '../domain/group-order.ts'
+import { SETTING_NAMES, type SettingName, type StoredSettings } from './settings.ts'
 
 /**
  * The origin of a revision: a declared change, restored earlier content, or content adopted from nodes in a takeover.
@@ -95,7 +90,7 @@ export interface ReportedRevision {
  * A manual or automatic rollback sets `restoreTo` and `waiting`. Entering `restoring` consumes `restoreTo`. Leaving it
  * notifies the jobs in `waiting` and clears the list.
  */
-export interface GroupContext {
+export interface GroupContext extends StoredSettings {
   readonly name: string
   /** `metadata.namespace`: the Namespace that owns it. */
   readonly namespace?: string | undefined
@@ -107,16 +102,8 @@ export interface GroupContext {
   /** Name of a declared or built-in policy. */
   readonly policy: string
   readonly labels: Readonly<Record<string, string>>
-  /** A duration. Defaults to `ABSENT_AFTER_DEFAULT`. */
-  readonly absentAfter?: string | undefined
-  /** Registered names of the processes that each node should run. */
-  readonly processes?: readonly string[] | undefined
-  /** The codes of the protection findings that are only notes. */
-  readonly acceptRisks?: readonly string[] | undefined
   /** Selects nodes by token label, in addition to the nodes that joined with a token for this group. */
   readonly selector?: NodeLabels | undefined
-  /** The groups that must run a change before this group receives it. */
-  readonly after?: AfterSpec | undefined
   /** The groups whose waits receive this group's status. */
   readonly watchers?: readonly string[] | undefined
   /** The crashes on the candidate, which the watchers receive if it commits. */
@@ -239,32 +226,14 @@ export interface GroupContext {
 
 export type GroupSpec = Pick<
   GroupContext,
-  | 'namespace'
-  | 'sets'
-  | 'layering'
-  | 'policy'
-  | 'labels'
-  | 'absentAfter'
-  | 'processes'
-  | 'acceptRisks'
-  | 'selector'
-  | 'after'
+  'namespace' | 'sets' | 'layering' | 'policy' | 'labels' | 'selector' | SettingName
 >
 
 /** Lists every field, so that a field that a new manifest omits is cleared. */
-export function groupSpecOf({
-  namespace,
-  sets,
-  layering,
-  policy,
-  labels,
-  absentAfter,
-  processes,
-  acceptRisks,
-  selector,
-  after,
-}: GroupSpec): GroupSpec {
-  return { namespace, sets, layering, policy, labels, absentAfter, processes, acceptRisks, selector, after }
+export function groupSpecOf(group: GroupSpec): GroupSpec {
+  const { namespace, sets, layering, policy, labels, selector } = group
+  const settings = Object.fromEntries(SETTING_NAMES.map(name => [name, group[name]]))
+  return { namespace, sets, layering, policy, labels, selector, ...settings }
 }
 
 export type GroupEvent =

@@ -2,6 +2,7 @@ import { pointerOf, type Step, stepsOf } from './json-pointer.ts'
 import type { ReadDocument } from './read-document.ts'
 import type { ReadValue } from './to-json.ts'
 import { API_VERSION } from './schemas.ts'
+import { SETTING_NAMES } from '../../../actors/group/settings.ts'
 
 /** Flattens a document that may be a list, written as an array or as `{ kind: List, items: […] }` like `kubectl`. */
 export function documentsIn(read: ReadDocument): readonly ReadDocument[] {
@@ -66,18 +67,7 @@ function isEntry(item: ReadValue): boolean {
 
 function group(read: ReadDocument, view: Fields): ReadDocument {
   const { labels: nodes = null, namespace: nodesOf = null } = (view['selector'] ?? {}) as Fields
-  const fields = [
-    'sets',
-    'merge',
-    'overrides',
-    'policy',
-    'absentAfter',
-    'processes',
-    'acceptRisks',
-    'nodes',
-    'nodesOf',
-    'after',
-  ]
+  const fields = ['sets', 'merge', 'overrides', 'policy', 'nodes', 'nodesOf', ...SETTING_NAMES]
   return named(read, 'Group', { ...view, nodes, nodesOf }, fields)
 }
 

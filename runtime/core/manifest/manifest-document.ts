@@ -7,7 +7,7 @@ import { groupAddress, policyAddress } from '../../../actors/domain/addresses.ts
 import type { YamlWarning } from './read-document.ts'
 import type { ReferenceRule } from './references.ts'
 import type { Layering } from '../../../actors/domain/layering.ts'
-import type { AfterSpec } from '../../../actors/domain/group-order.ts'
+import type { GroupSettings } from '../../../actors/group/settings.ts'
 
 /** The entries of one ConfigSet. Values are JSON, and `{ $secret: "…" }` anywhere in a value is an opaque reference. */
 export type Entries = Readonly<Record<string, CborValue>>
@@ -36,7 +36,7 @@ export interface ConfigSetDocument {
 }
 
 /** Declares a group with its ConfigSets and policy name. Later sets override earlier ones. */
-export interface GroupDocument {
+export interface GroupDocument extends GroupSettings {
   readonly kind: 'Group'
   readonly name: string
   /** The owning Namespace, from `metadata.namespace`. */
@@ -47,18 +47,10 @@ export interface GroupDocument {
   /** `spec.merge` and `spec.overrides`. */
   readonly layering?: Layering
   readonly policy: string
-  /** How long a node may be offline before it counts as absent. */
-  readonly absentAfter?: string
-  /** The processes that each node should run, by registered name. */
-  readonly processes?: readonly string[]
-  /** The codes of the protection findings that are only notes. */
-  readonly acceptRisks?: readonly string[]
   /** Selects the nodes that have all of these token labels. */
   readonly nodes?: Labels
   /** The Namespace whose nodes are selected. Defaults to the cluster's own nodes. */
   readonly nodesOf?: string
-  /** The groups that must run a change before this group receives it. */
-  readonly after?: AfterSpec
   readonly origin: DocumentOrigin
 }
 

@@ -1,4 +1,4 @@
-import { ABSENT_AFTER_DEFAULT } from '../../../../actors/group/context.ts'
+import { ABSENT_AFTER_DEFAULT, type SettingName } from '../../../../actors/group/settings.ts'
 import { duration } from '../../../../policies/kit/option-schemas.ts'
 import type { GroupView } from '../../contract/views.ts'
 import { groupNodeSchema, groupSchema, revisionSchema, rolloutSchema } from '../../contract/group-views.ts'
@@ -33,10 +33,7 @@ import { findingSchema } from '../../contract/protection-views.ts'
 import { evidenceText } from '../../contract/service-evidence.ts'
 import { COVERAGE_TEXTS } from '../../contract/request-coverage.ts'
 
-type GroupSpec = Pick<
-  GroupDocument,
-  'sets' | 'policy' | 'absentAfter' | 'processes' | 'acceptRisks' | 'nodes' | 'nodesOf' | 'after'
-> & {
+type GroupSpec = Pick<GroupDocument, 'sets' | 'policy' | 'nodes' | 'nodesOf' | SettingName> & {
   readonly merge?: 'replace' | 'deep'
   readonly overrides?: readonly Override[]
 }

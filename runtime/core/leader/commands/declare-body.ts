@@ -26,7 +26,8 @@ import { declaredPolicy } from '../state-queries.ts'
 import type { Idempotency } from './idempotency.ts'
 import type { ManifestOrigin, Origin } from '../../../../actors/configset/statechart.ts'
 import { type LayerEdit, type Layering, variantFields } from '../../../../actors/domain/layering.ts'
-import type { AfterSpec, GroupOrder } from '../../../../actors/domain/group-order.ts'
+import type { GroupOrder } from '../../../../actors/domain/group-order.ts'
+import type { GroupSettings } from '../../../../actors/group/settings.ts'
 
 /**
  * A new version of one path, as the dispatcher prepared it. `base` is the head that it was derived from, or 0 for a
@@ -93,18 +94,14 @@ export interface PlacedOrder {
   readonly order: DeploymentOperation
 }
 
-export type GroupChange = {
+export type GroupChange = Readonly<GroupSettings> & {
   readonly name: string
   readonly namespace?: string
   readonly sets: readonly string[]
   readonly layering?: Layering
   readonly policy: string
   readonly labels: Readonly<Record<string, string>>
-  readonly absentAfter?: string
-  readonly processes?: readonly string[]
-  readonly acceptRisks?: readonly string[]
   readonly selector?: NodeLabels
-  readonly after?: AfterSpec
 }
 
 export type PolicyChange = {

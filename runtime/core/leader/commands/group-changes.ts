@@ -1,14 +1,14 @@
 import type { JobInput } from '../../../../actors/job/context.ts'
-import { ABSENT_AFTER_DEFAULT, type GroupContext } from '../../../../actors/group/context.ts'
+import type { GroupContext } from '../../../../actors/group/context.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
-import { durationMs } from '../../../../actors/domain/duration.ts'
 import { isSameSelector } from '../../../../actors/domain/node-labels.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { GroupChange } from './declare-body.ts'
 import { isSameLayering } from '../../../../actors/domain/layering.ts'
 import type { AfterSpec } from '../../../../actors/domain/group-order.ts'
+import { comparedSettings } from '../../../../actors/group/settings.ts'
 
 /** Every field except the labels affects what a group's nodes run, or how a change is checked on its way there. */
 export function changesWhatRuns(before: GroupContext | undefined, after: GroupChange): boolean {
@@ -17,10 +17,7 @@ export function changesWhatRuns(before: GroupContext | undefined, after: GroupCh
     !hasSameLayers(before, after) ||
     !isSameSelector(before.selector, after.selector) ||
     before.namespace !== after.namespace ||
-    !isSameAfter(before.after, after.after) ||
-    absentAfterMs(before) !== absentAfterMs(after) ||
-    digestOf(before.processes ?? []) !== digestOf(after.processes ?? []) ||
-    digestOf(before.acceptRisks ?? []) !== digestOf(after.acceptRisks ?? [])
+    digestOf(comparedSettings(before)) !== digestOf(comparedSettings(after))
   )
 }
 
@@ -30,11 +27,6 @@ export function isSameAfter(one: AfterSpec | undefined, other: AfterSpec | undef
 
 export function hasSameLayers(before: GroupContext, after: GroupChange): boolean {
   return before.policy === after.policy && isSameLayering(before, after)
-}
-
-/** `konor get` prints the default, so applying the default must not count as a change. */
-function absentAfterMs({ absentAfter = ABSENT_AFTER_DEFAULT }: Pick<GroupContext, 'absentAfter'>): number {
-  return durationMs(absentAfter)
 }
 
 /** Returns true if the path had this content before, or the job only removes changes. Both were already approved. */

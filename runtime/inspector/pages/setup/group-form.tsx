@@ -3,7 +3,7 @@ import type { GroupView, PolicyView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { Field } from '../../parts/form.tsx'
 import { capitalize } from '../../parts/format-text.ts'
-import type { GroupFields } from './group-manifest.ts'
+import { type GroupFields, textFields } from './group-manifest.ts'
 
 interface GroupFormProps {
   readonly name: string
@@ -56,18 +56,15 @@ export function GroupForm(props: GroupFormProps) {
         set={text => change({ policy: text })}
         choices={[...new Set([...policies.map(one => one.name), policy])]}
       />
-      <Field
-        label="Processes"
-        hint="Optional. The processes that each node must run. A node that lacks one does not count as applied."
-        value={fields.processes}
-        set={processes => change({ processes })}
-      />
-      <Field
-        label="Accepted risks"
-        hint="Optional. The codes of findings that become notes. Example: one-node, uncounted:mailer"
-        value={fields.acceptRisks}
-        set={acceptRisks => change({ acceptRisks })}
-      />
+      {textFields.map(([key, { label, hint }]) => (
+        <Field
+          key={key}
+          label={label}
+          hint={hint}
+          value={fields[key]}
+          set={text => change({ [key]: text })}
+        />
+      ))}
       <Field
         label="Labels"
         hint="Optional. Example: env=prod, team=shop"

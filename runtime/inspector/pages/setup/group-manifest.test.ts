@@ -1,7 +1,9 @@
 import test from 'ava'
 import fc from 'fast-check'
 import { documentOf, fieldChanges } from './documents.ts'
-import { groupFieldsOf, groupProblem, withGroupFields } from './group-manifest.ts'
+import { groupFieldsOf, groupManifest, groupProblem, withGroupFields } from './group-manifest.ts'
+import { EVERY_SETTING } from '../../../../actors/group/settings.test.kit.ts'
+import type { GroupView } from '../../../core/contract/views.ts'
 
 const SPEC = { sets: ['/a'], policy: 'strong' }
 
@@ -41,4 +43,12 @@ test('the group form reads a typed list and the pasted fix of a finding alike', 
     ])
   for (const typed of ['[one-node', '"one-node', '"\\x"'])
     t.regex(groupProblem(fieldsWith(typed)) ?? '', /write accepted risks/, typed)
+})
+
+test('the group form shows every setting of a view, and writes it into a new manifest', t => {
+  const view = { name: 'g', labels: {}, ...SPEC, ...EVERY_SETTING } as unknown as GroupView
+  const fields = groupFieldsOf(groupManifest(view))
+  // The form has no control for `untested`, and only keeps it.
+  const base = documentOf('Group', { name: 'g' }, { after: { untested: 'pause' } })
+  t.deepEqual(withGroupFields(base, fields).spec, { ...SPEC, ...EVERY_SETTING })
 })

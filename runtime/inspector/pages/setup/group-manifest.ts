@@ -1,47 +1,70 @@
 import type { GroupView } from '../../../core/contract/views.ts'
 import { tryParseJson } from '../../../lib/text/try-parse-json.ts'
 import { type Declared, documentOf } from './documents.ts'
+import { withoutEmpty } from '../../../lib/collections/without-empty.ts'
+import { ABSENT_AFTER_DEFAULT, type SettingName, settingsOf } from '../../../../actors/group/settings.ts'
 
 type Labels = GroupView['labels']
 
+/** `after` has controls of its own. */
+type TextSetting = Exclude<SettingName, 'after'>
+
+interface TextField {
+  readonly label: string
+  readonly hint: string
+  /** Returns undefined if the text is malformed. By default, the value is the trimmed text. */
+  readonly parse?: (typed: string) => unknown
+  /** An example for the error about a malformed text. */
+  readonly example?: string
+}
+
+const TEXT_FIELDS: Readonly<Record<TextSetting, TextField>> = {
+  processes: {
+    label: 'Processes',
+    hint: 'Optional. The processes that each node must run. A node that lacks one does not count as applied.',
+    parse: parseNames,
+    example: 'web, mailer',
+  },
+  acceptRisks: {
+    label: 'Accepted risks',
+    hint: 'Optional. The codes of findings that become notes. Example: one-node, uncounted:mailer',
+    parse: parseNames,
+    example: 'one-node, uncounted:mailer',
+  },
+  absentAfter: {
+    label: 'Absent after',
+    hint: `Optional. How long a node can be offline before rollouts stop waiting for it. Default: ${ABSENT_AFTER_DEFAULT}`,
+  },
+}
+
+export const textFields = Object.entries(TEXT_FIELDS) as readonly [TextSetting, TextField][]
+
 /** The fields of the group form, as typed. */
-export interface GroupFields {
+export interface GroupFields extends Readonly<Record<TextSetting, string>> {
   readonly sets: readonly string[]
   readonly overrides: readonly { readonly where: string; readonly set: string }[]
   readonly after: readonly string[]
   readonly soak: string
   readonly policy: string
   readonly labels: string
-  readonly processes: string
-  readonly acceptRisks: string
 }
 
-type Spec = Pick<GroupView, 'sets' | 'policy' | 'overrides' | 'after' | 'processes' | 'acceptRisks'>
+type Spec = Pick<GroupView, 'sets' | 'policy' | 'overrides' | SettingName>
 
 /** Returns the manifest that declares a group as it is. */
 export function groupManifest(group: GroupView): Declared {
-  const { name, namespace, labels, sets, merge, overrides, policy, after, selector, processes, absentAfter } =
-    group
+  const { name, namespace, labels, sets, merge, overrides, policy, selector } = group
   const nodes = { nodes: selector?.labels, nodesOf: selector?.namespace }
   return documentOf(
     'Group',
     { name, ...withoutEmpty({ namespace, labels }) },
-    withoutEmpty({
-      sets,
-      merge,
-      overrides,
-      policy,
-      after,
-      ...nodes,
-      processes,
-      absentAfter,
-      acceptRisks: group.acceptRisks,
-    }),
+    withoutEmpty({ sets, merge, overrides, policy, ...nodes, ...settingsOf(group) }),
   )
 }
 
 export function groupFieldsOf({ metadata, spec }: Declared): GroupFields {
-  const { sets, policy, overrides = [], after, processes = [], acceptRisks = [] } = spec as Spec
+  const { sets, policy, overrides = [], after } = spec as Spec
+  const texts = textFields.map(([name]) => [name, formatSetting(spec[name])])
   return {
     sets,
     policy,
@@ -49,8 +72,7 @@ export function groupFieldsOf({ metadata, spec }: Declared): GroupFields {
     after: after?.groups ?? [],
     soak: after?.soak ?? '',
     labels: formatLabels(metadata.labels ?? {}),
-    processes: processes.map(quoted).join(', '),
-    acceptRisks: acceptRisks.map(quoted).join(', '),
+    ...(Object.fromEntries(texts) as Record<TextSetting, string>),
   }
 }
 
@@ -64,37 +86,31 @@ export function withGroupFields({ metadata, spec }: Declared, fields: GroupField
   return documentOf(
     'Group',
     { ...identity, ...withoutEmpty({ labels: parseLabels(fields.labels) }) },
-    withoutEmpty({
-      ...spec,
-      sets,
-      overrides,
-      policy,
-      after,
-      processes: parseNames(fields.processes),
-      acceptRisks: parseNames(fields.acceptRisks),
-    }),
+    withoutEmpty({ ...spec, sets, overrides, policy, after, ...parseSettings(fields) }),
   )
 }
 
 /** Returns why the fields do not form a manifest. Central does the full validation. */
-export function groupProblem({
-  sets,
-  overrides,
-  labels,
-  processes,
-  acceptRisks,
-}: GroupFields): string | undefined {
+export function groupProblem(fields: GroupFields): string | undefined {
+  const { sets, overrides, labels } = fields
   if (sets.length === 0) return 'add at least one ConfigSet'
   const wrong = overrides.find(({ where }) => where.trim() === '' || parseLabels(where) === undefined)
   if (wrong !== undefined)
     return `the override ${wrong.set} needs node labels such as region=eu, each name once`
-  if (parseNames(processes) === undefined) return 'write processes as web, mailer'
-  if (parseNames(acceptRisks) === undefined) return 'write accepted risks as one-node, uncounted:mailer'
+  const settings = parseSettings(fields)
+  for (const [name, { label, example }] of textFields)
+    if (settings[name] === undefined) return `write ${label.toLowerCase()} as ${example}`
   return parseLabels(labels) === undefined ? 'write labels as env=prod, team=shop, each name once' : undefined
 }
 
-function withoutEmpty(fields: Declared['spec']): Declared['spec'] {
-  return Object.fromEntries(Object.entries(fields).filter(([, value]) => Object.keys(value ?? {}).length > 0))
+function parseSettings(fields: GroupFields): Declared['spec'] {
+  return Object.fromEntries(
+    textFields.map(([name, { parse }]) => [name, parse ? parse(fields[name]) : fields[name].trim()]),
+  )
+}
+
+function formatSetting(value: unknown = ''): string {
+  return Array.isArray(value) ? value.map(quoted).join(', ') : String(value)
 }
 
 function formatLabels(labels: Labels): string {

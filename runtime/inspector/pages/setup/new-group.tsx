@@ -7,7 +7,7 @@ import { groupHref } from '../../parts/format-text.ts'
 import { ResourceForm } from './resource-form.tsx'
 import { documentOf } from './documents.ts'
 import { GroupForm } from './group-form.tsx'
-import { type GroupFields, groupProblem, withGroupFields } from './group-manifest.ts'
+import { type GroupFields, groupFieldsOf, groupProblem, withGroupFields } from './group-manifest.ts'
 
 interface Draft extends GroupFields {
   readonly name: string
@@ -15,14 +15,7 @@ interface Draft extends GroupFields {
 
 const EMPTY: Draft = {
   name: '',
-  sets: [],
-  overrides: [],
-  after: [],
-  soak: '',
-  labels: '',
-  policy: RECOMMENDED_POLICY,
-  processes: '',
-  acceptRisks: '',
+  ...groupFieldsOf(documentOf('Group', { name: '' }, { sets: [], policy: RECOMMENDED_POLICY })),
 }
 
 export function NewGroup() {

@@ -1,5 +1,4 @@
 import { systemInput, declarationOf } from '../../../core/leader/input-of.ts'
-import { specOfSelector } from '../../../core/leader/selection.ts'
 import {
   awaitsMerge,
   type PublishedOutputs,
@@ -47,13 +46,13 @@ import type { RulePlanInput } from '../../../core/manifest/rule-expression.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Random } from '../../../lib/ports/random.ts'
 import { newId } from '../../../server/central/writes/writes-context.ts'
-import { ownerField } from '../../../core/governance/access.ts'
 import { CHANGES_KEPT_MAX, missingOutputs, planRecord, pushPlan, reviewedPlan } from './plan-record.ts'
 import { withUndeliveredOutputs } from './output-notes.ts'
 import { lacksUrgentSponsor, withOutputPace } from '../urgent-outputs.ts'
 import { sealedCopy } from '../order-flags.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import { pathsFor } from '../../../../actors/domain/layering.ts'
+import { groupDocument } from '../../../core/leader/prepare/undo/restored-specs.ts'
 
 /** The length of the digest prefix that the state stores for each output. */
 const DIGEST_PREFIX_LENGTH = 16
@@ -327,7 +326,6 @@ function groupsWithChangedLayers(
   for (const name of new Set([...wanted, ...outputs.layered])) {
     const group = groupNamed(view, name)
     if (group === undefined) continue
-    const { policy, labels, absentAfter, processes } = group
     const { layering } = group
     // A path that the group lists as an override must not reach its other nodes.
     if (layering?.overrides?.some(({ set }) => set === path) === true) continue
@@ -335,21 +333,7 @@ function groupsWithChangedLayers(
     if (wants && (!has || outputs.layered.includes(name))) layered.push(name)
     const sets = wants ? [path, ...group.sets] : group.sets.filter(one => one !== path)
     if (has === wants || pathsFor({ sets, layering }).length === 0) continue
-    const traits = { ...(absentAfter !== undefined && { absentAfter }), ...(processes && { processes }) }
-    groups.push({
-      kind: 'Group',
-      name,
-      ...ownerField(group),
-      labels,
-      sets,
-      ...(layering && { layering }),
-      policy,
-      ...traits,
-      ...(group.acceptRisks && { acceptRisks: group.acceptRisks }),
-      ...(group.after && { after: group.after }),
-      ...specOfSelector(group.selector),
-      origin: ORIGIN,
-    })
+    groups.push({ ...groupDocument(group, { sets, layering }), origin: ORIGIN })
   }
   return { groups, layered }
 }

@@ -1,4 +1,4 @@
-import { ABSENT_AFTER_DEFAULT, type GroupContext } from '../../../../actors/group/context.ts'
+import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { LivenessState } from '../../../../actors/node/statechart.ts'
 import { nodeAddress, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
 import { durationMs } from '../../../../actors/domain/duration.ts'
@@ -17,6 +17,7 @@ import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import { absenceInput, forgetInput } from './inputs.ts'
 import { ABSENCE_CHECK_INTERVAL_MS, ABSENCES_PER_INPUT_MAX } from './link-host-options.ts'
+import { ABSENT_AFTER_DEFAULT } from '../../../../actors/group/settings.ts'
 
 /** An agent that is being updated leaves gracefully, and resumes its part of a rollout after the restart. */
 const RESTARTED_WITHIN_MS = 60_000

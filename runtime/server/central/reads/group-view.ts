@@ -1,9 +1,5 @@
 import { withSuspects } from '../../../core/contract/suspects.ts'
-import {
-  ABSENT_AFTER_DEFAULT,
-  type GroupContext,
-  type GroupRevision,
-} from '../../../../actors/group/context.ts'
+import { type GroupContext, type GroupRevision } from '../../../../actors/group/context.ts'
 import { isWaitingToStart } from '../../../core/kinds/group/revision-progress.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
@@ -41,6 +37,7 @@ import { groupStatuses } from './group-statuses.ts'
 import { optionsOfChain } from '../link-host/desired-state.ts'
 import { fleetOf } from '../protection/assessment.ts'
 import { requestCoverage } from '../protection/evidence.ts'
+import { ABSENT_AFTER_DEFAULT, settingsOf } from '../../../../actors/group/settings.ts'
 
 /**
  * @param wallMs returns the current time, for ages. `now` may be as old as the newest record. A view that calls it
@@ -84,12 +81,10 @@ export function groupView(
     ...(frozen === undefined ? {} : { frozen }),
     counts,
     ...named,
-    absentAfter: group.absentAfter ?? ABSENT_AFTER_DEFAULT,
-    ...(group.processes === undefined ? {} : { processes: group.processes }),
-    ...(group.acceptRisks && { acceptRisks: group.acceptRisks }),
+    absentAfter: ABSENT_AFTER_DEFAULT,
+    ...settingsOf(group),
     ...(requests.length > 0 && { requests }),
     ...(group.selector && { selector: group.selector }),
-    ...(group.after && { after: group.after }),
     ...(waiting && { waiting }),
   }
   return { ...shown, statuses: groupStatuses({ view, record, group: shown, now }) }

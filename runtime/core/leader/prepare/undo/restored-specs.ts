@@ -21,6 +21,7 @@ import type { JobRequest, Preparation, Prepared } from '../../preparation.ts'
 import { plainJob } from '../plan/job-input.ts'
 import { movesOf, specOfSelector } from '../../selection.ts'
 import { declaredPolicy, groupNamed } from '../../state-queries.ts'
+import { settingsOf } from '../../../../../actors/group/settings.ts'
 
 type SpecDocument = GroupDocument | PolicyDocument
 
@@ -71,7 +72,7 @@ export function restoredSpecs(
 
 /** Returns a group's current declaration, with these layers. */
 export function groupDocument(group: GroupContext, { sets, layering }: Layered = group): GroupDocument {
-  const { name, labels, policy, absentAfter, processes, acceptRisks, after, selector } = group
+  const { name, labels, policy, selector } = group
   return {
     kind: 'Group',
     origin: ORIGIN,
@@ -81,10 +82,7 @@ export function groupDocument(group: GroupContext, { sets, layering }: Layered =
     sets,
     ...(layering && { layering }),
     ...ownerField(group),
-    ...(absentAfter !== undefined && { absentAfter }),
-    ...(processes && { processes }),
-    ...(acceptRisks && { acceptRisks }),
-    ...(after && { after }),
+    ...settingsOf(group),
     ...specOfSelector(selector),
   }
 }

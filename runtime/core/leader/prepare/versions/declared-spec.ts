@@ -1,4 +1,4 @@
-import { ABSENT_AFTER_DEFAULT } from '../../../../../actors/group/context.ts'
+import { ABSENT_AFTER_DEFAULT, settingsOf } from '../../../../../actors/group/settings.ts'
 import type { DeclaredPolicyContext } from '../../../../../actors/policy/statechart.ts'
 import { addressNamed } from '../../../../../actors/domain/address.ts'
 import { policyAddress } from '../../../../../actors/domain/addresses.ts'
@@ -14,6 +14,7 @@ import type { StateView } from '../../../kernel/kernel-state.ts'
 import type { Entries, GroupDocument, ManifestDocument } from '../../../manifest/manifest-document.ts'
 import { specOfSelector } from '../../selection.ts'
 import { groupNamed } from '../../state-queries.ts'
+import { withoutEmpty } from '../../../../lib/collections/without-empty.ts'
 
 type Unversioned = 'Group' | 'Policy'
 
@@ -53,39 +54,35 @@ export function refuseChangedSpec(
 export function groupSpec(
   group: { [Field in keyof GroupDocument]?: GroupDocument[Field] | undefined } = {},
 ): Entries {
-  const { namespace, sets = [], layering, policy, labels, absentAfter, processes, nodes, nodesOf } = group
+  const { namespace, sets = [], layering, policy, labels, absentAfter, nodes, nodesOf } = group
   const customAbsentAfter = absentAfter === ABSENT_AFTER_DEFAULT ? undefined : absentAfter
-  return nonEmptyFields({
-    namespace,
-    ...specOfLayers({ sets, layering }),
-    policy,
-    labels,
-    absentAfter: customAbsentAfter,
-    processes,
-    acceptRisks: group.acceptRisks,
-    nodes,
-    nodesOf,
-    after: group.after,
-  })
+  return sorted(
+    withoutEmpty({
+      namespace,
+      ...specOfLayers({ sets, layering }),
+      policy,
+      labels,
+      ...settingsOf(group),
+      absentAfter: customAbsentAfter,
+      nodes,
+      nodesOf,
+    }) as Entries,
+  )
 }
 
 export function policySpec(
   policy: Partial<Pick<DeclaredPolicyContext, 'namespace' | 'uses' | 'with' | 'machine' | 'unverified'>> = {},
 ): Entries {
   const { namespace, uses, with: options, machine, unverified } = policy
-  return nonEmptyFields({
-    namespace,
-    uses: machine === undefined ? uses : undefined,
-    with: options,
-    machine,
-    unverified,
-  })
-}
-
-/** Omits empty fields, which are equivalent to missing ones. */
-function nonEmptyFields(fields: Readonly<Record<string, string | object | undefined>>): Entries {
-  const nonEmpty = Object.entries(fields).filter(([, value = {}]) => Object.keys(value).length > 0)
-  return sorted(Object.fromEntries(nonEmpty) as Entries)
+  return sorted(
+    withoutEmpty({
+      namespace,
+      uses: machine === undefined ? uses : undefined,
+      with: options,
+      machine,
+      unverified,
+    }) as Entries,
+  )
 }
 
 /** Sorts keys canonically, as the state does. Maps in plain documents are unordered. */

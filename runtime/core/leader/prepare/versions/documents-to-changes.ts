@@ -40,6 +40,7 @@ import { countKeys, changedKeys, editedBytes } from '../../../manifest/edit-entr
 import { valueInMap } from '../../../../../actors/domain/canonical/canonical-map.ts'
 import { decodeCanonical } from '../../../../../actors/domain/canonical/decode-cbor.ts'
 import { declaredDocument } from '../../state-queries.ts'
+import { settingsOf } from '../../../../../actors/group/settings.ts'
 
 /** The head of a path with its content. It is empty if the path was never declared. */
 export interface DeclaredSet {
@@ -314,17 +315,14 @@ export function sealPlainDocument(
 
 export function declaredGroups(documents: readonly ManifestDocument[]): DeclareBody['groups'] {
   const groups = documents.filter(document => document.kind === 'Group')
-  return groups.map(({ name, sets, policy, labels, absentAfter, processes, ...spec }) => ({
+  return groups.map(({ name, sets, policy, labels, ...spec }) => ({
     name,
     ...ownerField(spec),
     sets,
     ...(spec.layering && { layering: spec.layering }),
     policy,
     labels,
-    ...(absentAfter === undefined ? {} : { absentAfter }),
-    ...(processes === undefined ? {} : { processes }),
-    ...(spec.acceptRisks && { acceptRisks: spec.acceptRisks }),
-    ...(spec.after && { after: spec.after }),
+    ...settingsOf(spec),
     ...(spec.nodes && { selector: selectorOf(spec) as NodeLabels }),
   }))
 }
