@@ -63,7 +63,8 @@ test.serial('the key of a context goes only to the URLs of that context', async 
   await refused(/konor\.yaml selects/, `url: ${other.remote}`, 'ui')
   await refused(/--url selects/, '', `get groups --context prod --url ${other.remote}`)
   await refused(/KONOR_URL selects/, '', 'get groups', { KONOR_URL: other.remote })
-  await refused(/prod\.key/, `url: ${other.local}\napi-key-file: ~/prod.key`, 'get groups')
+  await refused(/prod\.key/, `url: ${other.remote}\napi-key-file: ~/prod.key`, 'get groups')
+  t.like(await sent(`url: ${other.local}\napi-key-file: ~/prod.key`, 'get groups'), { other: 'prod-key' })
   for (const url of [`${prod.remote}/`, `http://localhost:${prod.port}`, `${other.remote},${prod.local}`])
     t.deepEqual(await sent(`url: ${url}`, 'get groups'), { prod: 'prod-key', other: '' }, url)
 

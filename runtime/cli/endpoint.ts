@@ -105,7 +105,7 @@ export function refuseKeyFile(
   if (owners.some(one => sharedUrls(url, one.url) === url)) return
   const isMisdirected =
     owners.length > 0
-      ? isRedirected || isFound(settings, 'api-key-file')
+      ? isRedirected || (isFound(settings, 'api-key-file') && !isLocalUrl(url))
       : isRedirected && !isBesideFoundFile(settings, file)
   if (isMisdirected) throw redirection(settings, url, `the key in ${file}`)
 }

@@ -142,7 +142,7 @@ function renderConfigReference(): string {
     'Anyone can put a `konor.yaml` into a repository. Unless `--config` or `KONOR_CONFIG` names the file, or it is in `/etc/konor`, these limits apply:',
     '| the file sets | limit |\n|---|---|\n' +
       '| `url` or `context`, outside loopback and outside the current context | That central gets no `KONOR_API_KEY`, and no key file from outside the directory unless a context pairs the two. `konor login` and `konor context set` need `--url` for a new central. |\n' +
-      '| `api-key-file`, to the key of a context | The key goes only to the URLs of that context. |\n' +
+      '| `api-key-file`, to the key of a context | The key goes only to the URLs of that context, or to loopback. |\n' +
       '| `journal`, `oidc-issuer` or `otlp-endpoint`, outside loopback | That server gets no secret from a variable or from outside the directory. |\n' +
       '| `oidc-cli-client-secret-file` | The file must be in the directory, because central publishes it. |\n' +
       '| `token` or `token-file`, for a central outside loopback | The agent cannot have an `engine`. |',
