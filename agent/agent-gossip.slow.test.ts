@@ -57,7 +57,7 @@ class TestNode {
       name: this.#name,
       labels: {},
       socketPath: join(this.#directory, 'konor.sock'),
-      version: '0.0.0-test',
+      version: '1.0.0-test',
       transport: createTcpTransport(),
       clock: nodeClock,
       random: nodeRandom,

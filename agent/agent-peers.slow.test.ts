@@ -49,7 +49,7 @@ class World {
       name,
       labels: {},
       socketPath: join(directory, 'konor.sock'),
-      version: '0.0.0-test',
+      version: '1.0.0-test',
       transport: createTcpTransport(),
       clock: nodeClock,
       random: nodeRandom,

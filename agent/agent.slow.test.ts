@@ -26,7 +26,7 @@ interface World {
 }
 
 const PORTS = {
-  version: '0.0.0-test',
+  version: '1.0.0-test',
   clock: nodeClock,
   random: nodeRandom,
   logger: silentLogger,

@@ -3,7 +3,7 @@
 import { faultOf } from '../actors/domain/process-health.ts'
 import type { GroupReport, ProcessReport } from '../actors/domain/report.ts'
 import { clipText } from '../runtime/network/links/clip-text.ts'
-import { LINK_REASON_LENGTH_MAX } from '../runtime/network/links/message-bounds.ts'
+import { LINK_REASON_LENGTH_MAX } from '../actors/domain/message-bounds.ts'
 import type { Clock } from '../runtime/lib/ports/clock.ts'
 import type { CentralLink } from './central-link/central-link.ts'
 import type { GroupHost } from './groups/group-host.ts'

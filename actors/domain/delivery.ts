@@ -1,3 +1,6 @@
+import { DIAGNOSTIC_LENGTH_MAX, RUNNER_TEXT_LENGTH_MAX } from './message-bounds.ts'
+import * as wire from './wire.ts'
+
 /**
  * An offer's `deliver` option: the runner commits the manifests instead of applying them. See
  * docs/guides/platform/gitops.md.
@@ -33,40 +36,48 @@ export type ArgoOptions = {
   readonly destination?: string
 }
 
-/** The location of a deployment's manifests, as last reported by its runner. */
-export interface Delivery {
-  readonly source: string
-  readonly url: string
-  readonly branch: string
-  readonly folder: string
-  /** Absent before the first push. */
-  readonly commit?: string
-  /** Absent if no Application was observed. */
-  readonly argocd?: ArgoStatus
-  /** Set from the push of `deliver.branch` until an apply finds its files on `branch`, or withdraws it. */
-  readonly proposal?: Proposal
-}
-
-/** A pushed branch that needs a merge. */
-export interface Proposal {
-  readonly branch: string
-  /** Why the runner currently cannot check for the merge. */
-  readonly problem?: string
-}
+const runnerText = wire.text(RUNNER_TEXT_LENGTH_MAX)
+const diagnosticString = wire.text(DIAGNOSTIC_LENGTH_MAX)
+/** The maximum time that a `Date` can represent. */
+const TIME_MS_MAX = 8.64e15
 
 /** The status of an Application, as reported by Argo CD. */
-export interface ArgoStatus {
+const argoStatusShape = wire.struct({
   /** `NAMESPACE/NAME`. */
-  readonly application: string
-  readonly sync: string
-  readonly health: string
+  application: diagnosticString,
+  sync: diagnosticString,
+  health: diagnosticString,
   /** The commit that `sync` refers to. */
-  readonly revision?: string
+  revision: wire.optional(diagnosticString),
   /** Why the sync has not completed. */
-  readonly message?: string
+  message: wire.optional(diagnosticString),
   /** On the runner's clock. */
-  readonly seenAtMs: number
-}
+  seenAtMs: wire.integer(0, TIME_MS_MAX),
+})
+export type ArgoStatus = wire.Of<typeof argoStatusShape>
+
+/** A pushed branch that needs a merge. */
+const proposalShape = wire.struct({
+  branch: runnerText,
+  /** Why the runner currently cannot check for the merge. */
+  problem: wire.optional(diagnosticString),
+})
+export type Proposal = wire.Of<typeof proposalShape>
+
+/** The location of a deployment's manifests, as last reported by its runner. */
+export const deliveryShape = wire.struct({
+  source: runnerText,
+  url: runnerText,
+  branch: runnerText,
+  folder: runnerText,
+  /** Absent before the first push. */
+  commit: wire.optional(diagnosticString),
+  /** Absent if no Application was observed. */
+  argocd: wire.optional(argoStatusShape),
+  /** Set from the push of `deliver.branch` until an apply finds its files on `branch`, or withdraws it. */
+  proposal: wire.optional(proposalShape),
+})
+export type Delivery = wire.Of<typeof deliveryShape>
 
 export function argoOf(deliver: DeliveryOptions | undefined): ArgoOptions | undefined {
   const { argocd = false } = deliver ?? {}

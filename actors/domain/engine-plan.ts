@@ -1,5 +1,7 @@
 import type { CborValue } from './canonical/cbor-value.ts'
 import type { DeliveryOptions } from './delivery.ts'
+import { DIAGNOSTIC_LENGTH_MAX } from './message-bounds.ts'
+import * as wire from './wire.ts'
 
 /** The provisioning tools, by the names that offers and `konor agent --engine` use. */
 export const ENGINES = [
@@ -37,30 +39,34 @@ export const SCRIPT_PROGRAMS = ['plan', 'apply', 'destroy', 'outputs'] as const
 export const CHANGE_ACTIONS = ['add', 'change', 'replace', 'destroy'] as const
 export type ChangeAction = (typeof CHANGE_ACTIONS)[number]
 
+const diagnosticString = wire.text(DIAGNOSTIC_LENGTH_MAX)
+
 /** What an engine's plan does to one resource. */
-export interface ResourceChange {
+export const resourceChangeShape = wire.struct({
   /** The engine's resource address, such as `aws_db_instance.main`. */
-  readonly address: string
-  readonly action: ChangeAction
+  address: diagnosticString,
+  action: wire.oneOf(...CHANGE_ACTIONS),
   /** Why the resource is replaced or destroyed, if the engine reports it. */
-  readonly why?: string
-}
+  why: wire.optional(diagnosticString),
+})
+export type ResourceChange = wire.Of<typeof resourceChangeShape>
 
 export const NOTE_KINDS = ['warning', 'import', 'move', 'forget', 'hook', 'outputs'] as const
 
 /** A fact about a plan that a reviewer needs and that the counts do not show. */
-export interface PlanNote {
+export const planNoteShape = wire.struct({
   /**
    * `forget` removes the resource from the state without destroying it. `hook` runs during the apply. `outputs` names
    * the groups and the pace of the outputs.
    */
-  readonly kind: (typeof NOTE_KINDS)[number]
+  kind: wire.mapped(wire.known(...NOTE_KINDS), kind => kind ?? 'warning'),
   /** One self-contained sentence. */
-  readonly text: string
-  readonly address?: string
+  text: diagnosticString,
+  address: wire.optional(diagnosticString),
   /** The plan waits for approval, like a destructive plan. */
-  readonly needsApproval?: true
-}
+  needsApproval: wire.flag,
+})
+export type PlanNote = wire.Of<typeof planNoteShape>
 
 /** Flags of `konor deploy` that apply to one operation. The Deployment document does not store them. */
 export interface OperationFlags {
@@ -72,20 +78,27 @@ export interface OperationFlags {
   readonly adopt?: string
 }
 
-export type ChangeCounts = Readonly<Record<ChangeAction, number>>
+export const changeCountsShape = wire.struct({
+  add: wire.count,
+  change: wire.count,
+  replace: wire.count,
+  destroy: wire.count,
+})
+export type ChangeCounts = wire.Of<typeof changeCountsShape>
 
 /** An error as the engine reported it. */
-export interface Diagnostic {
-  readonly summary: string
-  readonly detail?: string
-  readonly address?: string
-  readonly file?: string
-  readonly line?: number
+export const diagnosticShape = wire.struct({
+  summary: diagnosticString,
+  detail: wire.optional(diagnosticString),
+  address: wire.optional(diagnosticString),
+  file: wire.optional(diagnosticString),
+  line: wire.optional(wire.count),
   /** Another writer changed the files that a delivery would write. A user must resolve the conflict. */
-  readonly isConflict?: true
+  isConflict: wire.flag,
   /** A delivery could not reach its Git host. The same step may succeed later. */
-  readonly isOutage?: true
-}
+  isOutage: wire.flag,
+})
+export type Diagnostic = wire.Of<typeof diagnosticShape>
 
 /** Returns whether the change destroys an existing resource. */
 export function isDestructive({ action }: ResourceChange): boolean {

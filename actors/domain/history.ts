@@ -1,22 +1,26 @@
+import * as wire from './wire.ts'
+
 /**
  * The record that starts a leadership term. Two copies of a journal share a prefix and then reuse the same sequence
  * numbers and epochs. Claims distinguish the copies, because no two machines claim the same sequence number in the
  * same millisecond.
  */
-export interface Claim {
-  readonly seq: number
-  readonly wallMs: number
-}
+export const claimShape = wire.struct({
+  seq: wire.count,
+  wallMs: wire.count,
+})
+export type Claim = wire.Of<typeof claimShape>
 
 /** Maximum number of claims retained. An agent that missed more terms is checked only by its epoch. */
 export const CLAIMS_KEPT_MAX = 256
 
 /** An agent's position in a history: record `seq`, in the term that started with `claim`. */
-export interface HistoryMark {
-  readonly timeline: number
-  readonly claim: Claim
-  readonly seq: number
-}
+export const historyMarkShape = wire.struct({
+  timeline: wire.count,
+  claim: claimShape,
+  seq: wire.count,
+})
+export type HistoryMark = wire.Of<typeof historyMarkShape>
 
 /**
  * Why a central is in recovery mode. `restored` and `copied` mean that its data came from another central. `outrun`

@@ -1,8 +1,9 @@
 // Only what got worse after the offer counts against a change. These types record a node's faults, and their onset.
 
+import { isFailure, type OutcomeCode, type ProcessOutcome } from './process-outcome.ts'
 import type { ProcessReport } from './report.ts'
 import type { Revision } from './revision.ts'
-import { isFailure, type OutcomeCode, type ProcessOutcome } from './process-outcome.ts'
+import * as wire from './wire.ts'
 
 /**
  * - `missing`: a process is gone, or cannot receive changes.
@@ -24,7 +25,8 @@ export type Fault = {
 /** The kinds of fault that a mitigation distinguishes. */
 export const FAULT_KINDS = ['unhealthy', 'hung', 'missing', 'crashing'] as const
 
-export type ProcessFault = { readonly process: string; readonly cause: (typeof FAULT_KINDS)[number] }
+export const processFaultShape = wire.struct({ process: wire.shortText, cause: wire.oneOf(...FAULT_KINDS) })
+export type ProcessFault = wire.Of<typeof processFaultShape>
 
 /** Maximum number of a group's faults that a mitigation tracks. Each node still knows its own. */
 export const OLD_FAULTS_MAX = 64

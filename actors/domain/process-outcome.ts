@@ -1,5 +1,7 @@
 // What each process of a node did with a revision that the node rejects.
 
+import * as wire from './wire.ts'
+
 /**
  * - `rejected`: the process rejected the values, or exits at each start.
  * - `unacknowledged`: it did not answer in time.
@@ -24,7 +26,11 @@ export const OUTCOME_CODES = [
 export type OutcomeCode = (typeof OUTCOME_CODES)[number]
 
 /** A process whose outcome is unknown has no entry. It counts neither for nor against the revision. */
-export type ProcessOutcome = { readonly process: string; readonly code: OutcomeCode }
+export const processOutcomeShape = wire.mapped(
+  wire.struct({ process: wire.shortText, code: wire.optional(wire.known(...OUTCOME_CODES)) }),
+  ({ process, code }) => code && ({ process, code } as const),
+)
+export type ProcessOutcome = NonNullable<wire.Of<typeof processOutcomeShape>>
 
 /** Maximum number of outcomes in one report. Failures take precedence. */
 export const OUTCOMES_MAX = 64

@@ -1,7 +1,7 @@
 // The request counts that agents keep, and by which central judges a wave.
 
-import type { Durations } from './durations.ts'
-import type { Revision } from './revision.ts'
+import { DURATION_BUCKETS } from './durations.ts'
+import * as wire from './wire.ts'
 
 /** The length of one slot of a process's history. */
 export const REQUEST_SLOT_MS = 5_000
@@ -20,130 +20,95 @@ export const WORK_SLOTS_MAX = 90
 /** Maximum number of names whose work a node counts for one process name. */
 export const WORK_NAMES_MAX = 32
 
-export interface RequestCount {
-  readonly total: number
-  /** At most `total`. */
-  readonly failed: number
-  /** The answers that neither succeeded nor failed, such as status 401. Older SDKs count them as successes. */
-  readonly refused?: number
+/** Maximum number of routes of one process, in one answer to its agent and in the agent's history. */
+export const ROUTES_MAX = 256
+/** Maximum length of a template, a given name or a path, in UTF-16 code units. */
+export const ROUTE_LENGTH_MAX = 200
+/** Maximum number of routes that central asks a group's nodes about, and that a node adds as its own suspects. */
+export const ASKED_ROUTES_MAX = 32
+/** Maximum number of revisions whose answers a node lists for a route. */
+export const ROUTE_REVISIONS_MAX = 6
+
+function countFields(totalMax: number) {
+  return {
+    total: wire.integer(0, totalMax),
+    /** At most `total`. */
+    failed: wire.count,
+    /** The answers that neither succeeded nor failed, such as status 401. Absent if there are none. */
+    refused: wire.optional(wire.mapped(wire.count, refused => refused || undefined)),
+  }
 }
+
+export type RequestCount = wire.Decoded<ReturnType<typeof countFields>>
+
+/** Returns the shape of a `RequestCount` with further fields. */
+export function withRequestCount<const F extends wire.Fields>(fields: F, totalMax = Number.MAX_SAFE_INTEGER) {
+  return wire.mapped(wire.struct({ ...fields, ...countFields(totalMax) }), decoded =>
+    successesOf(decoded as RequestCount) >= 0
+      ? decoded
+      : wire.mismatch('a count whose "failed" plus "refused" do not exceed its "total"'),
+  )
+}
+
+export const requestCountShape = withRequestCount({})
 
 /** The requests of a flagged process name before the change `onset`. */
-export interface FlagBaseline {
-  readonly process: string
-  readonly onset: Revision
-  readonly count: RequestCount
-}
+export const flagBaselineShape = wire.struct({
+  process: wire.shortText,
+  onset: wire.revision,
+  count: requestCountShape,
+})
+export type FlagBaseline = wire.Of<typeof flagBaselineShape>
+
+/** Languages count the length of a text differently, so a longer one is cut instead of refused. */
+const routeText = wire.optional(
+  wire.mapped(wire.text(Infinity), text => text.slice(0, ROUTE_LENGTH_MAX).toWellFormed() || undefined),
+)
 
 /** A process names a route by one of these fields. Both together are a template below a prefix. */
-export interface RouteName {
+const routeNameFields = {
   /** A template such as `POST /carts/:id`, or a name that the program gave. It may leave the node. */
-  readonly route?: string
+  route: routeText,
   /** A path that may contain an ID or a token. Only its hash leaves the node. */
-  readonly path?: string
+  path: routeText,
 }
+export type RouteName = wire.Decoded<typeof routeNameFields>
 
-export type RouteCount = RouteName & RequestCount
+const routeCountShape = wire.mapped(withRequestCount(routeNameFields, REQUESTS_PER_SLOT_MAX), count =>
+  (count.route ?? count.path) === undefined ? wire.mismatch('a map with "route" or "path"') : count,
+)
+export type RouteCount = wire.Of<typeof routeCountShape>
 
-/** A route of one process name, as central knows it. */
-export interface RouteKey {
-  readonly process: string
-  readonly route: string
-}
+const revisionCountShape = withRequestCount(
+  {
+    revision: wire.count,
+    /** Work that a program counts under its own name appears only here, and not in `total`. */
+    routes: wire.optional(wire.list(ROUTES_MAX, routeCountShape)),
+    /** The durations of the successes in `total`, as far as they are known. */
+    durations: wire.optional(wire.list(DURATION_BUCKETS, wire.integer(0, REQUESTS_PER_SLOT_MAX))),
+  },
+  REQUESTS_PER_SLOT_MAX,
+)
+export type RevisionCount = wire.Of<typeof revisionCountShape>
 
-/** Answers on one revision. Ages count back from the report, so clocks need not agree. */
-export interface RouteAnswers extends RequestCount {
-  readonly revision: Revision
-  readonly firstAgeMs: number
-  readonly lastAgeMs: number
-  /** When the route last answered as usual, and its failures after that. Older agents omit it. */
-  readonly worked?: { readonly ageMs: number; readonly failedSince: number }
-}
-
-export interface RouteSuccess {
-  readonly revision: Revision
-  readonly ageMs: number
-}
-
-/** What one node knows about a route. */
-export interface RouteReport extends RouteKey {
-  readonly lastSuccess?: RouteSuccess
-  /** The last success that is not in `since`. Older agents omit it, because one success clears a revision for them. */
-  readonly cleared?: RouteSuccess
-  /** A day of the answers that are not in `since`. */
-  readonly before: RequestCount
-  /** When that day ended. For older agents, it ends with the last success. */
-  readonly beforeAgeMs?: number
-  /** The answers that no successes have cleared yet, oldest first. */
-  readonly since: readonly RouteAnswers[]
-}
-
-export interface RevisionCount extends RequestCount {
-  readonly revision: Revision
-  /** Work that a program counts under its own name appears only here, and not in `total`. */
-  readonly routes?: readonly RouteCount[]
-  /** The durations of the successes in `total`, as far as they are known. */
-  readonly durations?: Durations
-}
+/** Maximum number of revisions in one answer to `count`. */
+export const COUNTED_REVISIONS_MAX = 8
 
 /** The answer to the socket's `count` event: an instance's requests since its last answer. */
-export interface CountedRequests {
-  readonly counts: readonly RevisionCount[]
+export const countedRequestsShape = wire.struct({
+  counts: wire.withDefault(wire.list(COUNTED_REVISIONS_MAX, revisionCountShape), []),
   /** The instance counts for another program, and cannot reach it. That program may be starting. */
-  readonly unreachable?: true
+  unreachable: wire.flag,
   /** The instance counts for another program, and did not ask it this time. A later answer has these requests. */
-  readonly deferred?: true
+  deferred: wire.flag,
   /** The counts come from an access log, which a change may turn off. */
-  readonly fromLog?: true
+  fromLog: wire.flag,
   /** That log has been unreadable for longer than a rotation takes. */
-  readonly unreadable?: true
+  unreadable: wire.flag,
   /** Over a tenth of its recent requests have lines that cannot be read. */
-  readonly unreadLines?: true
-}
-
-/** The requests of all instances of one process name on one node. Both lists have their newest slot first. */
-export interface ProcessRequests {
-  readonly process: string
-  /**
-   * The slots that end now. On a node with the candidate, they have only the candidate's requests, and reach back to
-   * its activation. The oldest one may therefore be partial.
-   */
-  readonly recent: readonly RequestCount[]
-  /** The slots that end at the candidate's activation. Empty on a node without the candidate. */
-  readonly baseline: readonly RequestCount[]
-  /** Its requests paused and resumed in the half hour before the activation. Older agents omit it. */
-  readonly isBursty?: true
-  /** An instance counts from an access log. Only a node with the candidate reports that. */
-  readonly fromLog?: true
-  /** Omitted if the process sends no durations, and by agents up to release 0.7.0. */
-  readonly durations?: ProcessDurations
-}
-
-/** `recent` and `baseline` have the slots of the same lists of requests. */
-export interface ProcessDurations extends Readonly<Record<'recent' | 'baseline', readonly Durations[]>> {
-  /** On a node without the candidate: its last minutes, newest first. The first one is incomplete. */
-  readonly minutes?: readonly Durations[]
-}
-
-/** The work that a running process has counted under its own names. A standby has none. */
-export interface ProcessWork {
-  readonly process: string
-  /** Each has its newest slot first, which is incomplete. Trailing zeros are missing. */
-  readonly names: readonly { readonly name: string; readonly counts: readonly number[] }[]
-}
-
-/** A node's answer about one candidate. It contains no times of day, so clocks need not agree. */
-export interface NodeRequests {
-  /** For how long the node has counted on the candidate. Null if it runs another revision. */
-  readonly candidateMs: number | null
-  readonly processes: readonly ProcessRequests[]
-  /** Agents up to release 0.7.0 omit it. */
-  readonly work?: readonly ProcessWork[]
-  /** The asked routes, and those that the node suspects. Older agents have none. */
-  readonly routes?: readonly RouteReport[]
-  /** The routes with the most answers, if central asked for them. */
-  readonly history?: readonly RouteReport[]
-}
+  unreadLines: wire.flag,
+})
+export type CountedRequests = wire.Of<typeof countedRequestsShape>
 
 /** The requests of the nodes that a wave added, and of the nodes without the candidate, over the same time. */
 export interface RequestComparison {

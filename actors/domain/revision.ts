@@ -1,4 +1,6 @@
 import type { Digest } from './canonical/digest.ts'
+import { LINK_BLOB_BYTES_MAX } from './message-bounds.ts'
+import * as wire from './wire.ts'
 
 /** A revision number. It strictly increases per group and is never reused. */
 export type Revision = number
@@ -25,8 +27,9 @@ export type Pins = Readonly<Record<string, Pin>>
 /**
  * A resolved bundle: the canonical CBOR map of a group's effective keys, stored once as a blob by its digest.
  */
-export interface Generation {
-  readonly revision: Revision
-  readonly digest: Digest
-  readonly sizeBytes: number
-}
+export const generationShape = wire.struct({
+  revision: wire.revision,
+  digest: wire.digest,
+  sizeBytes: wire.integer(0, LINK_BLOB_BYTES_MAX),
+})
+export type Generation = wire.Of<typeof generationShape>

@@ -1,22 +1,9 @@
 // Limits and verdicts for single routes. A route is broken if it worked before a change, and has kept failing since.
 
-import {
-  type RequestCount,
-  type RouteKey,
-  type RouteReport,
-  successesOf,
-  sumOfRequests,
-} from './request-counts.ts'
+import { type RequestCount, successesOf, sumOfRequests } from './request-counts.ts'
+import type { RouteKey, RouteReport } from './request-reports.ts'
 import type { Revision } from './revision.ts'
 
-/** Maximum number of routes of one process, in one answer to its agent and in the agent's history. */
-export const ROUTES_MAX = 256
-/** Maximum length of a template, a given name or a path, in UTF-16 code units. */
-export const ROUTE_LENGTH_MAX = 200
-/** Maximum number of routes that central asks a group's nodes about, and that a node adds as its own suspects. */
-export const ASKED_ROUTES_MAX = 32
-/** Maximum number of revisions whose answers a node lists for a route. */
-export const ROUTE_REVISIONS_MAX = 6
 /** The time in which a route must have worked before a change, and for which the change is watched. */
 export const ROUTE_DAY_MS = 86_400_000
 /** A route is judged only if it had this many answers before a change. */
@@ -30,11 +17,6 @@ export const PATH_SEGMENTS_MAX = 5
 
 const WORD = /^(?:[A-Za-z][A-Za-z_.-]{0,31}|v\d{1,2})$/
 const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'])
-
-/** Central asks for a route once some node suspects it, because successes on other nodes clear it. */
-export interface AskedRoute extends RouteKey {
-  readonly isBroken?: true
-}
 
 export interface BrokenRoute extends RouteKey {
   /** The last change before the first failure, and its job. */

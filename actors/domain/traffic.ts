@@ -1,6 +1,7 @@
 // How much traffic a service has. Agents measure it, and `konor doctor` compares it with what a rollout needs.
 
 import { REQUEST_PROCESSES_MAX } from './request-counts.ts'
+import * as wire from './wire.ts'
 
 /** A rollout judges a process name once a wave has served this many requests within the judge's three minutes. */
 export const JUDGED_REQUESTS_MIN = 10
@@ -15,18 +16,19 @@ export const TRAFFIC_MEMORY_MS = 86_400_000
 const BUSY_PRECISION_MS = 600_000
 
 /** The traffic of one process name on one node. An agent reports only larger changes of it. */
-export interface Traffic {
+export const trafficShape = wire.struct({
   /** The requests of the last hour, or their rate if the process is younger. */
-  readonly perHour: number
+  perHour: wire.count,
   /** The number of routes with a success in that hour. */
-  readonly routes: number
+  routes: wire.count,
   /** The most requests within three minutes of the last day, up to `JUDGED_REQUESTS_MIN`. Failed ones do not count. */
-  readonly peak: number
+  peak: wire.count,
   /** When it last had that many, by the agent's clock. */
-  readonly peakAtMs: number
+  peakAtMs: wire.count,
   /** The most requests within one hour of the last day. Failed ones do not count. */
-  readonly busiestHour: number
-}
+  busiestHour: wire.count,
+})
+export type Traffic = wire.Of<typeof trafficShape>
 
 export const NO_TRAFFIC: Traffic = { perHour: 0, routes: 0, peak: 0, peakAtMs: 0, busiestHour: 0 }
 

@@ -8,7 +8,7 @@ import {
   createReconnectingLink,
 } from '../../runtime/network/links/reconnecting-link.ts'
 import type { Link, LinkHandler } from '../../runtime/network/links/link.ts'
-import { LINK_VALUE_KEYS_MAX } from '../../runtime/network/links/message-bounds.ts'
+import { LINK_VALUE_KEYS_MAX } from '../../actors/domain/message-bounds.ts'
 import type { MeasuredMessage } from '../../runtime/network/links/protocol.ts'
 import type { ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 import type { Backoff } from '../../runtime/lib/io/backoff.ts'

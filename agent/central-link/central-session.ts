@@ -217,8 +217,7 @@ export class CentralSession implements LinkHandler {
     await this.#options.advanceSeqPast(welcome.reportSeq ?? 0)
     if (this.#ended) return
     this.#isWelcomed = true
-    if (welcome.formerKeys === true)
-      this.formerKeys = new FormerKeyRequests(this.#options.clock, query => this.#send(query))
+    this.formerKeys = new FormerKeyRequests(this.#options.clock, query => this.#send(query))
     membership.welcomed(welcome)
     onWelcomed()
     this.#options.runner?.linked(this.#longMessages)

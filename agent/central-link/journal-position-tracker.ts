@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type CommandOrder, compareOrder } from '../../actors/domain/command-order.ts'
 import type { HistoryMark } from '../../actors/domain/history.ts'
-import { LINK_RUNS_MAX } from '../../runtime/network/links/message-bounds.ts'
+import { LINK_RUNS_MAX } from '../../actors/domain/message-bounds.ts'
 import type {
   AgentHello,
   PeerRevision,

@@ -19,7 +19,7 @@ export function agentStarter(t: ExecutionContext, transport: LinkTransport, toke
       name: 'n1',
       socketPath: join(dataDir, 'konor.sock'),
       transport,
-      version: '0.0.0-test',
+      version: '1.0.0-test',
       clock: nodeClock,
       random: nodeRandom,
       logger: silentLogger,

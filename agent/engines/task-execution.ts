@@ -24,13 +24,13 @@ import {
   STATE_LENGTH_MAX,
   type Task,
   type TaskResult,
-  DIAGNOSTIC_LENGTH_MAX,
   OUTPUT_NAMES_MAX,
   PLAN_CHANGES_MAX,
   PLAN_NOTES_MAX,
   PLAN_TEXT_LENGTH_MAX,
   type PlanResult,
 } from '../../runtime/network/links/runner-protocol.ts'
+import { DIAGNOSTIC_LENGTH_MAX } from '../../actors/domain/message-bounds.ts'
 import { sealValue, type ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 import type { RunEnd } from './engine-process.ts'
 import { diagnosticsOf, type Engine, EngineFailure, type EnginePlan, type EngineContext } from './engine.ts'

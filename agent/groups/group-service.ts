@@ -75,7 +75,7 @@ export interface Acknowledgement {
 export interface ProgramStatus {
   readonly state: 'running' | 'stale' | 'failed'
   /** For the admin: a description of the status, or the instance's last output. */
-  readonly said: string | undefined
+  readonly said?: string | undefined
   /** Why the instance is unhealthy. Absent while it is healthy. */
   readonly unhealthy?: string | undefined
   /** It waits for something other than its configuration, so a missed deadline would prove nothing. */

@@ -9,7 +9,7 @@ import {
 } from '../../actors/domain/report.ts'
 import { mergeOutcomes } from '../../actors/domain/process-outcome.ts'
 import { clipText } from '../../runtime/network/links/clip-text.ts'
-import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
+import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../actors/domain/message-bounds.ts'
 import { endedField, withBakeStatus } from './bake-status.ts'
 import { withExits } from './crash-counts.ts'
 import { hungAtStart } from './first-acks.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
+import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../actors/domain/message-bounds.ts'
 import { wakeAtMs } from './group-core.ts'
 import { RECONNECT_MS } from './ack-round.ts'
 import { BOOT_LOOP_CRASHES } from './boot-loop-guard.ts'

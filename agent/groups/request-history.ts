@@ -1,7 +1,6 @@
 import { type Durations, sumOfDurations } from '../../actors/domain/durations.ts'
 import {
   DURATION_MINUTES_MAX,
-  type ProcessDurations,
   REQUEST_SLOT_MS,
   REQUEST_SLOTS_MAX,
   type RequestCount,
@@ -10,6 +9,7 @@ import {
   type RevisionCount,
   sumOfRequests,
 } from '../../actors/domain/request-counts.ts'
+import type { ProcessDurations } from '../../actors/domain/request-reports.ts'
 
 const SLOT_SECONDS = REQUEST_SLOT_MS / 1_000
 /** All slots, the current second, and one whose counts may still be in transit. */

@@ -1,10 +1,10 @@
 import { isDeepStrictEqual } from 'node:util'
 import {
   type CountedRequests,
-  type NodeRequests,
   REQUEST_PROCESSES_MAX,
   successesOf,
 } from '../../actors/domain/request-counts.ts'
+import type { NodeRequests } from '../../actors/domain/request-reports.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import { type ActiveGeneration, sameGeneration } from '../store/group-record.ts'

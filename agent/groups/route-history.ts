@@ -14,10 +14,10 @@ import {
   type RequestCount,
   type RouteCount,
   type RouteName,
-  type RouteReport,
   successesOf,
   sumOfRequests,
 } from '../../actors/domain/request-counts.ts'
+import type { RouteReport } from '../../actors/domain/request-reports.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 import {
   maskedSegment,
@@ -27,10 +27,9 @@ import {
   provenRevision,
   ROUTE_ANSWERS_MIN,
   ROUTE_DAY_MS,
-  ROUTE_REVISIONS_MAX,
-  ROUTES_MAX,
   STRAY_SUCCESSES_MAX,
 } from '../../actors/domain/route-counts.ts'
+import { ROUTE_REVISIONS_MAX, ROUTES_MAX } from '../../actors/domain/request-counts.ts'
 
 const PERIOD_MS = ROUTE_DAY_MS / 6
 const HASH_LENGTH = 8

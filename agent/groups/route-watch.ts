@@ -1,18 +1,9 @@
-import {
-  REQUEST_PROCESSES_MAX,
-  type RouteCount,
-  type RouteKey,
-  type RouteReport,
-  successesOf,
-} from '../../actors/domain/request-counts.ts'
+import { REQUEST_PROCESSES_MAX, type RouteCount, successesOf } from '../../actors/domain/request-counts.ts'
+import type { RouteKey, RouteReport } from '../../actors/domain/request-reports.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
-import {
-  ASKED_ROUTES_MAX,
-  type AskedRoute,
-  routeId,
-  ROUTES_MAX,
-  workingAnswers,
-} from '../../actors/domain/route-counts.ts'
+import { routeId, workingAnswers } from '../../actors/domain/route-counts.ts'
+import type { AskedRoute } from '../../actors/domain/request-reports.ts'
+import { ASKED_ROUTES_MAX, ROUTES_MAX } from '../../actors/domain/request-counts.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { RouteHistory } from './route-history.ts'
 

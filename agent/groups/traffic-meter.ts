@@ -4,7 +4,7 @@ import {
   type RevisionCount,
   successesOf,
 } from '../../actors/domain/request-counts.ts'
-import { ROUTES_MAX } from '../../actors/domain/route-counts.ts'
+import { ROUTES_MAX } from '../../actors/domain/request-counts.ts'
 import {
   isEnoughToJudge,
   JUDGED_REQUESTS_MIN,

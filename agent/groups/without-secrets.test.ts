@@ -1,5 +1,5 @@
 import test from 'ava'
-import { LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
+import { LINK_REASON_LENGTH_MAX } from '../../actors/domain/message-bounds.ts'
 import { HIDDEN, printableFormsOf, withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
 
 const KEY = '-----BEGIN KEY-----\nMIIBVgIBADANBgkq\n-----END KEY-----'

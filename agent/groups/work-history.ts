@@ -1,5 +1,4 @@
 import {
-  type ProcessWork,
   REQUEST_PROCESSES_MAX,
   REQUESTS_PER_SLOT_MAX,
   type RouteCount,
@@ -7,6 +6,7 @@ import {
   WORK_SLOT_MS,
   WORK_SLOTS_MAX,
 } from '../../actors/domain/request-counts.ts'
+import type { ProcessWork } from '../../actors/domain/request-reports.ts'
 import { methodOf } from '../../actors/domain/route-counts.ts'
 
 /** The counts of one name, by slot. The oldest slot comes first. */

@@ -1,10 +1,6 @@
 import type { Durations } from '../../actors/domain/durations.ts'
-import {
-  NO_REQUESTS,
-  type NodeRequests,
-  REQUEST_SLOT_MS,
-  type RequestCount,
-} from '../../actors/domain/request-counts.ts'
+import { NO_REQUESTS, REQUEST_SLOT_MS, type RequestCount } from '../../actors/domain/request-counts.ts'
+import type { NodeRequests } from '../../actors/domain/request-reports.ts'
 import {
   judgeRequests,
   type RequestEvidence,

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { encodeAgentMessage } from '../../runtime/network/links/link-codec.ts'
 import { LINK_MESSAGE_BYTES_MAX } from '../../runtime/network/links/link.ts'
-import { LINK_MEASURED_MEANS_MAX } from '../../runtime/network/links/message-bounds.ts'
+import { LINK_MEASURED_MEANS_MAX } from '../../actors/domain/message-bounds.ts'
 import type { MeasuredMessage } from '../../runtime/network/links/protocol.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import { SEND_INTERVAL_MS, FIRST_SEND_MS, Measurements } from './measurements.ts'

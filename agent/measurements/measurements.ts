@@ -1,6 +1,6 @@
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { meanOfMeasured } from '../../actors/domain/measurement.ts'
-import { LINK_MEASURED_MEANS_MAX } from '../../runtime/network/links/message-bounds.ts'
+import { LINK_MEASURED_MEANS_MAX } from '../../actors/domain/message-bounds.ts'
 import type { MeasuredMean, MeasuredMessage } from '../../runtime/network/links/protocol.ts'
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Measured } from '../socket/session-context.ts'

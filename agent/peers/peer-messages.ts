@@ -1,15 +1,14 @@
 // The peer protocol: limits, requests, responses and their encryption.
 
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
-import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../actors/domain/canonical/decode-cbor.ts'
-import { type Digest, isDigest } from '../../actors/domain/canonical/digest.ts'
 import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
-import type { Random } from '../../runtime/lib/ports/random.ts'
-import { seal, unseal } from '../store/sealed-files.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
-import { LINK_BLOB_BYTES_MAX, LINK_PROOF_BYTES_MAX } from '../../runtime/network/links/message-bounds.ts'
 import type { CommittedProof } from '../store/group-record.ts'
+import { seal, unseal } from '../store/sealed-files.ts'
+import type { Random } from '../../runtime/lib/ports/random.ts'
+import { signedGenerationShape } from '../../runtime/network/links/protocol.ts'
+import * as wire from '../../actors/domain/wire.ts'
 
 /** Delay before a node polls peers after it loses the link. A shorter outage may be a restart of central. */
 export const PEER_POLL_DELAY_MS = 10_000
@@ -44,10 +43,18 @@ const KEY_BYTES = 32
 const REQUEST_LABEL = 'konor-peer-question'
 
 /** Requests the peer's newest signed revision of a group, or its bundle. */
-export type PeerRequest =
-  | { readonly ask: 'proof' }
-  /** `opens`: the requester can decrypt sealed values. Older agents omit it and get no bundle that contains any. */
-  | { readonly ask: 'bundle'; readonly digest: Digest; readonly opens?: boolean }
+const peerRequestShape = wire.union('ask', [
+  wire.struct({ ask: wire.oneOf('proof') }),
+  // `opens` is always true. An agent of 0.9.0 reads it.
+  wire.struct({ ask: wire.oneOf('bundle'), digest: wire.digest, opens: wire.flag }),
+])
+export type PeerRequest = wire.Of<typeof peerRequestShape>
+
+const envelopeShape = wire.struct({
+  nonce: wire.bytes(REQUEST_NONCE_BYTES, REQUEST_NONCE_BYTES),
+  name: wire.bytes(KEY_BYTES, KEY_BYTES),
+  sealed: wire.bytes(PEER_CHUNK_BYTES),
+})
 
 /** The key that only the members of a group have. */
 export interface GroupKey {
@@ -77,15 +84,14 @@ export function sealRequest(
 
 /** Decrypts a request for one of `groups`. Returns undefined for another group or an invalid payload. */
 export function openRequest(payload: Uint8Array, groups: Iterable<GroupKey>): SealedRequest | undefined {
-  const { nonce, name, sealed } = readMap(payload)
-  if (!(nonce instanceof Uint8Array) || nonce.length !== REQUEST_NONCE_BYTES) return undefined
-  if (!(name instanceof Uint8Array) || !(sealed instanceof Uint8Array)) return undefined
+  const envelope = decodeOrIgnore(payload, envelopeShape)
+  if (envelope === undefined) return undefined
+  const { nonce, name, sealed } = envelope
   for (const { group, key } of groups) {
-    const own = pseudonymOf(key, nonce)
-    if (name.length !== own.length || !timingSafeEqual(name, own)) continue
+    if (!timingSafeEqual(name, pseudonymOf(key, nonce))) continue
     const sealKey = sealKeyOf(key, nonce)
     const opened = unseal(sealKey, REQUEST_LABEL, sealed)
-    const question = typeof opened === 'string' ? undefined : requestOf(readMap(opened))
+    const question = typeof opened === 'string' ? undefined : decodeOrIgnore(opened, peerRequestShape)
     return question === undefined ? undefined : { question, group, sealKey }
   }
   return undefined
@@ -100,26 +106,13 @@ function sealKeyOf(key: Uint8Array, nonce: Uint8Array): Uint8Array {
   return Buffer.from(hkdfSync('sha256', key, nonce, KEY_LABEL, KEY_BYTES))
 }
 
-function requestOf({ ask, digest, opens }: CborMap): PeerRequest | undefined {
-  if (ask === 'proof') return { ask }
-  return ask === 'bundle' && typeof digest === 'string' && isDigest(digest)
-    ? { ask, digest, opens: opens === true }
-    : undefined
-}
-
-type CborMap = Readonly<Record<string, CborValue | undefined>>
-
-/** Decodes untrusted bytes as a map, or returns an empty map. */
-function readMap(bytes: Uint8Array): CborMap {
-  let value: CborValue
+function decodeOrIgnore<Message>(bytes: Uint8Array, shape: wire.Shape<Message>): Message | undefined {
   try {
-    value = decodeCanonical(bytes)
+    return shape(decodeCanonical(bytes))
   } catch {
-    // The caller treats an empty map as invalid.
-    return {}
+    // The bytes come from an untrusted peer.
+    return undefined
   }
-  const isMap = typeof value === 'object' && value !== null && !Array.isArray(value)
-  return isMap && !(value instanceof Uint8Array) ? (value as CborMap) : {}
 }
 
 /** Encrypts chunk `index` of a response, bound to this request and this position. */
@@ -140,18 +133,9 @@ export function encodeProof(proof: CommittedProof): Uint8Array {
 
 /** Decodes a signed revision and checks its field bounds. It does not verify the signature. */
 export function decodeProof(bytes: Uint8Array): CommittedProof {
-  const { timeline, epoch, revision, digest, sizeBytes, signature } = readMap(bytes)
-  const isProof =
-    isCount(timeline, 0) &&
-    isCount(epoch, 0) &&
-    isCount(revision, 1) &&
-    isCount(sizeBytes, 0, LINK_BLOB_BYTES_MAX) &&
-    typeof digest === 'string' &&
-    isDigest(digest) &&
-    signature instanceof Uint8Array &&
-    signature.length <= LINK_PROOF_BYTES_MAX
-  if (!isProof) throw badPeer('its response is not a signed revision')
-  return { timeline, epoch, revision, digest, sizeBytes, signature }
+  const proof = decodeOrIgnore(bytes, signedGenerationShape)
+  if (proof === undefined) throw badPeer('its response is not a signed revision')
+  return proof
 }
 
 export function badPeer(why: string): KonorError {
@@ -161,8 +145,4 @@ export function badPeer(why: string): KonorError {
 function associatedDataOf({ group, question }: SealedRequest, index: number): string {
   const digest = question.ask === 'bundle' ? question.digest : ''
   return `konor-peer-answer ${question.ask} ${digest} ${index} ${group}`
-}
-
-function isCount(value: unknown, min: number, max = Number.MAX_SAFE_INTEGER): value is number {
-  return typeof value === 'number' && Number.isSafeInteger(value) && value >= min && value <= max
 }

@@ -3,7 +3,6 @@ import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
-import { maySeal } from '../../runtime/lib/sealing/sealed-value.ts'
 import type { CommittedProof } from '../store/group-record.ts'
 import {
   encodeProof,
@@ -53,16 +52,12 @@ export function createPeerService(options: ServePeersOptions): PeerService {
     if (waitMs > 0) await new Promise<void>(resolve => clock.startTimer(waitMs, resolve))
   }
 
-  async function* bundle(
-    question: SealedRequest,
-    digest: Digest,
-    opens: boolean,
-  ): AsyncGenerator<Uint8Array> {
+  async function* bundle(question: SealedRequest, digest: Digest): AsyncGenerator<Uint8Array> {
     if (transfers >= TRANSFERS_OUT_MAX || options.proofOf(question.group)?.digest !== digest) return
     transfers++
     try {
       const bytes = await read(digest)
-      if (bytes === undefined || (!opens && maySeal(bytes))) return
+      if (bytes === undefined) return
       for (let at = 0; at < bytes.length; at += PEER_CHUNK_BYTES) {
         const piece = bytes.subarray(at, at + PEER_CHUNK_BYTES)
         await throttle(piece.length)
@@ -91,7 +86,7 @@ export function createPeerService(options: ServePeersOptions): PeerService {
       const question = openRequest(payload, options.groupKeys())
       if (question === undefined) return
       const { question: asked } = question
-      if (asked.ask === 'bundle') return yield* bundle(question, asked.digest, asked.opens === true)
+      if (asked.ask === 'bundle') return yield* bundle(question, asked.digest)
       const proof = options.proofOf(question.group)
       if (proof === undefined) return
       stats.proofsServed++

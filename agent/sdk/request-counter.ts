@@ -14,8 +14,8 @@ import {
   type RouteName,
   sumOfRequests,
 } from '../../actors/domain/request-counts.ts'
-import { ROUTES_MAX } from '../../actors/domain/route-counts.ts'
-import { COUNTED_REVISIONS_MAX } from '../socket/socket-limits.ts'
+import { ROUTES_MAX } from '../../actors/domain/request-counts.ts'
+import { COUNTED_REVISIONS_MAX } from '../../actors/domain/request-counts.ts'
 
 /** Why an answer may lack requests. Empty if it has them all. */
 export type CountGap = Omit<CountedRequests, 'counts'>

@@ -1,12 +1,8 @@
 // Names the route of a request. `docs/reference/socket-protocol.md` has the rules for every SDK.
 
 import type { RouteName } from '../../actors/domain/request-counts.ts'
-import {
-  maskedSegment,
-  methodOf,
-  PATH_SEGMENTS_MAX,
-  ROUTE_LENGTH_MAX,
-} from '../../actors/domain/route-counts.ts'
+import { maskedSegment, methodOf, PATH_SEGMENTS_MAX } from '../../actors/domain/route-counts.ts'
+import { ROUTE_LENGTH_MAX } from '../../actors/domain/request-counts.ts'
 
 const GRPC_METHOD = /^\/[\w.]+\/\w+$/
 /** The end of `*`, `/api/*rest`, `/{*rest}`, `/:rest*`, `/:rest+` or `/:rest(.*)`. */

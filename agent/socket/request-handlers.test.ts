@@ -26,7 +26,7 @@ function setup() {
   return { clock, taken, answers: handler }
 }
 
-const report = { op: 'report', id: 1, group: 'g', revision: undefined, metrics: { errorRate: 0.5 } } as const
+const report = { op: 'report', id: 1, group: 'g', metrics: { errorRate: 0.5 } } as const
 
 test('a report without a revision applies to the served revision', t => {
   const { taken, answers: handler } = setup()

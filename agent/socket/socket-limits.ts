@@ -6,8 +6,6 @@ export const REGISTRATIONS_PER_CONNECTION_MAX = 64
 export const REPORTS_PER_SECOND_MAX = 20
 /** Maximum number of measurements per report. */
 export const METRICS_PER_REPORT_MAX = 64
-/** Maximum number of revisions in one answer to `count`. */
-export const COUNTED_REVISIONS_MAX = 8
 /** Maximum characters of a rejection reason or status message. Both the SDKs and the agent truncate to it. */
 export const REASON_LENGTH_MAX = 1024
 /** Bundles up to this size are inlined in a STATE. Larger ones are fetched with `snapshot`. */

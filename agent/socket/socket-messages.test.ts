@@ -12,5 +12,5 @@ test('request counts may have refusals, up to the requests that did not fail', t
   for (const sent of [answer({}), { ...answer({ refused: 2 }), deferred: true }])
     t.deepEqual<unknown, unknown>(parseRequest(encodeCanonical(sent)), sent)
   for (const refused of [3, -1, 0.5])
-    t.throws(() => parseRequest(encodeCanonical(answer({ refused }))), { message: /"refused"/ })
+    t.throws(() => parseRequest(encodeCanonical(answer({ refused }))), { message: /refused"/ })
 })

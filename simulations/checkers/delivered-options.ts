@@ -25,7 +25,6 @@ function wrongOptions(history: RolloutHistory, { t, isSent, body, atMs, to }: Wi
   const step = steps.at(-1)
   if (!candidate || step === undefined) return []
   const { prepareTimeoutMs, applyTimeoutMs, bake } = candidate
-  const isOlder = history.evidence.topology.nodes.some(one => one.name === to && one.isOlder)
   const isRetry = history
     .ofType('audit')
     .some(
@@ -41,14 +40,12 @@ function wrongOptions(history: RolloutHistory, { t, isSent, body, atMs, to }: Wi
         prepareTimeoutMs === optionMs(one, 'prepareTimeout', 30_000) &&
         applyTimeoutMs === optionMs(one, 'applyTimeout', 60_000),
     ),
-    "has the policy's bake and crash limit":
-      isOlder ||
-      steps.some(one =>
-        bake === undefined
-          ? !hasWaves(one.policy)
-          : bake.bakeMs === optionMs(one, 'bake', bake.bakeMs) &&
-            bake.maxRestarts === (one.policy.with.maxRestarts ?? 1),
-      ),
+    "has the policy's bake and crash limit": steps.some(one =>
+      bake === undefined
+        ? !hasWaves(one.policy)
+        : bake.bakeMs === optionMs(one, 'bake', bake.bakeMs) &&
+          bake.maxRestarts === (one.policy.with.maxRestarts ?? 1),
+    ),
   })
 }
 

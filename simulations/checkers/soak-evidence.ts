@@ -91,8 +91,6 @@ function ignoredCrashes(history: SoakHistory, downstream: DownstreamRollout, com
       toMs > fromMs &&
       toMs < untilMs &&
       !hasCopies(history, node) &&
-      // An older agent reports no crashes.
-      !topology.nodes.some(({ name, isOlder }) => name === node && isOlder) &&
       history.isConnected(node, commit.group, commit.atMs, start.atMs),
   )
   const failed = [

@@ -155,7 +155,6 @@ export class Cluster {
     this.machines.get(machineName)?.powerOff()
     const machine = this.machine(machineName)
     const agent = new SimulatedAgent(this.network, machine, tokens, node.name, this.gossip)
-    agent.isOlder = node.isOlder === true
     this.agents.set(machineName, agent)
     agent.start()
     this.addProcesses(node, machine)
@@ -175,7 +174,6 @@ export class Cluster {
         settleMs: SETTLE_MS,
         restartMs: RESTART_MS,
         behaviour: behaviour ?? (({ values }) => behaviourOf(values, machine.name, shared ?? name)),
-        reportsHealth: node.isOlder !== true,
         reportsErrors: this.#hasChecks(group),
         onObservation: observation => this.observations.push(observation),
         onReaction: (reaction, values) => {

@@ -7,7 +7,6 @@ import { Program } from '../world/program.ts'
 import { createSimulatedTransport } from '../world/simulated-transport.ts'
 import type { GossipLog } from './gossip-log.ts'
 import { agentGossip } from './gossip-ports.ts'
-import { olderTransport } from './older-agent.ts'
 
 /** The agent's data directory and socket on its machine. */
 export const DATA_DIR = '/var/lib/konor'
@@ -26,8 +25,6 @@ export class SimulatedAgent {
   #running: RunningAgent | undefined
   /** The error that made the last run exit. */
   failure: unknown
-  /** As in `NodePlan`. Applies from the next start. */
-  isOlder = false
 
   /**
    * `node` is the requested node name. `key`, if set, makes the simulated transport authenticate the agent's links
@@ -104,7 +101,7 @@ export class SimulatedAgent {
         labels: {},
         socketPath: SOCKET_PATH,
         version: 'simulated',
-        transport: this.isOlder ? olderTransport(transport) : transport,
+        transport,
         clock,
         random,
         logger,

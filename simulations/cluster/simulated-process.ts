@@ -67,7 +67,6 @@ export interface ProcessOptions {
   readonly process?: string
   readonly settleMs: number
   readonly behaviour: (snapshot: Snapshot) => Behaviour
-  readonly reportsHealth?: boolean
   readonly reportsErrors?: boolean
   /** As in `ProcessPlan`. */
   readonly requestsPerSecond?: number
@@ -294,11 +293,10 @@ export class SimulatedProcess {
   #reportHealth(client: SocketClient, snapshot: Snapshot): void {
     if (!this.#passesProbe && this.program !== undefined)
       this.#recordReaction(this.program, snapshot, 'unhealthy')
-    if (this.options.reportsHealth === true)
-      client.reportHealth(
-        this.#passesProbe && this.options.behaviour(snapshot) !== 'unhealthy',
-        'its probe fails',
-      )
+    client.reportHealth(
+      this.#passesProbe && this.options.behaviour(snapshot) !== 'unhealthy',
+      'its probe fails',
+    )
   }
 
   #reportErrors(program: Program, client: SocketClient): void {

@@ -108,8 +108,6 @@ export interface NodePlan {
   readonly labels?: Override['where']
   /** The labels that a `relabel` operation gives the node. */
   readonly laterLabels?: Override['where']
-  /** The agent speaks the link protocol of an earlier release, and its processes report no health. */
-  readonly isOlder?: true
   /** The node joins with an ephemeral token, as a pod does. */
   readonly isEphemeral?: true
   readonly processes: readonly ProcessPlan[]

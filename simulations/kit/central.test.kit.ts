@@ -34,7 +34,7 @@ export type ApiCall = (
 
 const WORLD = {
   gossip: '127.0.0.1:0',
-  version: '0.0.0-test',
+  version: '1.0.0-test',
   clock: nodeClock,
   random: nodeRandom,
   logger: silentLogger,

@@ -75,6 +75,5 @@ function drawNode(
       .map(({ name }) => ({ name: `${name}-app`, group: name, requestsPerSecond: 5, failureRate: 0 })),
     labels: { region },
     ...(isRelabelled && { laterLabels: { region: random.pick(REGIONS.filter(one => one !== region)) } }),
-    ...(has('older-agents') && (index === 2 || isSpecial()) && { isOlder: true }),
   }
 }

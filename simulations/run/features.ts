@@ -21,7 +21,6 @@ export const FEATURES = [
   'bad-values',
   'unhealthy',
   'absence',
-  'older-agents',
 ] as const
 
 export type Feature = (typeof FEATURES)[number]

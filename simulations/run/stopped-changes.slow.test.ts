@@ -34,11 +34,3 @@ test('an admin skips a paused soak that a job queues behind, and both jobs finis
   t.deepEqual(new Set(jobs.map(({ state }) => state)), new Set(['succeeded']))
   t.deepEqual(jobs[0]?.groups.find(({ group }) => group === 'prod')?.untested, ['limit'])
 })
-
-test('a node whose agent names no processes does not count toward the limit of a process', async t => {
-  const topology = webCluster(2, { uses: 'gradual', with: { waves: ['100%'], bake: '4s', failureBudget: 1 } })
-  const nodes = topology.nodes.map(one => (one.name === 'n2' ? { ...one, isOlder: true as const } : one))
-  const { violations, jobs } = await run({ ...topology, nodes }, [set(2, 'd1!reject@n1')])
-  t.deepEqual(violations, [])
-  t.is(jobs[0]?.state, 'failed')
-})

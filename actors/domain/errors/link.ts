@@ -187,8 +187,8 @@ export const linkErrors = errorTable({
     status: 426,
     exit: 20,
     retryable: false,
-    title: 'The agent and central have no protocol version in common',
-    help: 'Upgrade the older of the two.',
+    title: 'The versions of the agent and central are too far apart',
+    help: 'Upgrade the older of the two. Until then, the agent serves its current revisions.',
   },
   KONOR_LINK_OTHER_CLUSTER: {
     status: 409,

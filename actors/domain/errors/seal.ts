@@ -29,11 +29,4 @@ export const sealErrors = errorTable({
     title: 'The value key file cannot be used',
     help: 'Each line must contain a timestamp and a key in the format that central writes, and only the owner may have access to the file. Restore the file from your copy, or run `chmod 600` on it.',
   },
-  KONOR_SEAL_AGENT_OLD: {
-    status: 409,
-    exit: 4,
-    retryable: false,
-    title: 'The agent is too old to decrypt sealed values',
-    help: "Upgrade the agent to central's version and restart it. Until then, the agent serves its current revision.",
-  },
 })

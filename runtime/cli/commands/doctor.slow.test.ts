@@ -59,7 +59,7 @@ async function setup(t: ExecutionContext, spec: string) {
       dataDir: join(home, 'n1'),
       socketPath,
       gossip: '127.0.0.1:0',
-      version: '0.0.0-test',
+      version: '1.0.0-test',
       transport: createTcpTransport(),
       clock: nodeClock,
       random: nodeRandom,

@@ -13,8 +13,10 @@ const WEB = { role: 'web' }
 async function fakeAgent(t: ExecutionContext, name: string, tokens: readonly string[], hello: object = {}) {
   const { address, key, cluster } = decodeToken(tokens[0] ?? '')
   const received: CentralMessage[] = []
-  const onMessage = (bytes: Uint8Array): void =>
-    void received.push(decodeCentralMessage(bytes) as CentralMessage)
+  const onMessage = (bytes: Uint8Array): void => {
+    received.push(decodeCentralMessage(bytes) as CentralMessage)
+    if (received.at(-1)?.t === 'survey') say({ t: 'runs', groups: [], isLast: true })
+  }
   const keyPair = createKeyPair()
   const dial = { address, keyPair, remotePublicKey: key, timeoutMs: 30_000, handler: () => ({ onMessage }) }
   const link = await createTcpTransport().dial(dial)
@@ -23,7 +25,7 @@ async function fakeAgent(t: ExecutionContext, name: string, tokens: readonly str
   const redeem = ({ id, secret }: { id: string; secret: string }) =>
     say({ t: 'redeem', token: id, secret, name })
   for (const token of tokens) redeem(decodeToken(token))
-  const facts = { timeline: 0, epoch: 0, labels: {}, platform: {}, version: '0', regroups: true }
+  const facts = { timeline: 0, epoch: 0, labels: {}, platform: {}, version: '0', history: null }
   say({ t: 'hello', protocol: [1, 1], cluster, name, ...facts, ...hello })
   await pollUntil(`${name} is welcomed`, () => received.some(one => one.t === 'welcome'))
   return { heard: received, link, say, redeem: (token: string) => redeem(decodeToken(token)) }
@@ -139,23 +141,15 @@ test('a plan digest, and therefore an approval, covers exactly one selector chan
   t.deepEqual(await members(root, 'shop'), ['d1 by labels'])
 })
 
-test('a selected node keeps its status when it is offline, draining or on an older agent', async t => {
+test('a selected node keeps its status when it is offline or draining', async t => {
   const { root } = await startTestCentral(t)
   const web = await tokenOf(root, { labels: WEB, uses: 3 })
-  const [offline, old] = [
-    await fakeAgent(t, 'away', [web]),
-    await fakeAgent(t, 'old', [web], { regroups: false }),
-  ]
+  const offline = await fakeAgent(t, 'away', [web])
   await fakeAgent(t, 'drained', [web])
   offline.say({ t: 'leave' })
   await pollUntil('it has left', async () => (await root('GET', 'nodes/away')).body.liveness === 'left')
   await root('POST', 'nodes/drained/drain', {})
   await apply(root, 'ConfigSet /shop {entries: {a: 1}}', group('shop', '/shop', 'nodes: {role: web}'))
-  await old.link.closed
-  t.false(
-    old.heard.some(one => one.t === 'groups' || one.t === 'desire'),
-    'its next welcome names the group',
-  )
   const { items } = (await root('GET', 'groups/shop/nodes')).body
   t.like(items[1], { node: 'drained', draining: true })
   await pollUntil(

@@ -5,7 +5,7 @@ import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/dig
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { LINK_CHUNK_BYTES, type Link } from './link.ts'
 import { encodeAgentMessage, encodeCentralMessage } from './link-codec.ts'
-import { LINK_BLOB_BYTES_MAX } from './message-bounds.ts'
+import { LINK_BLOB_BYTES_MAX } from '../../../actors/domain/message-bounds.ts'
 import type { CentralMessage, ChunkMessage, FetchMessage, Refused } from './protocol.ts'
 
 /** Flow control window: the chunks in flight per transfer. Other messages wait behind at most 256 KiB. */
@@ -202,18 +202,9 @@ export interface BlobServerOptions {
   readonly onError: (error: unknown, digest: Digest) => void
 }
 
-export type BlobAccessCheck = (blob: Uint8Array) => Pick<Refused, 'code' | 'message'> | undefined
-
 export interface BlobServer {
-  /**
-   * Responds to one `fetch` with a `chunk`, or with a `refused` about the digest. `withhold` returns a reason if this
-   * peer may not have the blob. Resolves when the response is queued.
-   */
-  serve(
-    link: Pick<Link, 'send' | 'drained'>,
-    message: FetchMessage,
-    withhold?: BlobAccessCheck,
-  ): Promise<void>
+  /** Responds to one `fetch` with a `chunk`, or with a `refused` about the digest. Resolves when that is queued. */
+  serve(link: Pick<Link, 'send' | 'drained'>, message: FetchMessage): Promise<void>
 }
 
 /**
@@ -223,24 +214,15 @@ export interface BlobServer {
 export function createBlobServer(options: BlobServerOptions): BlobServer {
   const queues = new WeakMap<object, { waiting: number; last: Promise<void> }>()
 
-  async function respond(
-    link: Pick<Link, 'send' | 'drained'>,
-    message: FetchMessage,
-    withhold: BlobAccessCheck | undefined,
-  ): Promise<void> {
-    const reply = encodeCentralMessage(await replyTo(message, withhold))
+  async function respond(link: Pick<Link, 'send' | 'drained'>, message: FetchMessage): Promise<void> {
+    const reply = encodeCentralMessage(await replyTo(message))
     while (!link.send(reply)) await link.drained()
   }
 
-  async function replyTo(
-    { digest, offset }: FetchMessage,
-    withhold: BlobAccessCheck | undefined,
-  ): Promise<CentralMessage> {
+  async function replyTo({ digest, offset }: FetchMessage): Promise<CentralMessage> {
     try {
       const blob = await options.getBlob(digest)
       if (blob === undefined) return refusalMessage('KONOR_LINK_BLOB_REFUSED', 'blob not found', digest)
-      const why = withhold?.(blob)
-      if (why !== undefined) return refusalMessage(why.code, why.message, digest)
       if (offset > blob.length)
         return refusalMessage('KONOR_LINK_BLOB_REFUSED', 'the offset is past the end', digest)
       const bytes = blob.subarray(offset, offset + LINK_CHUNK_BYTES)
@@ -253,7 +235,7 @@ export function createBlobServer(options: BlobServerOptions): BlobServer {
   }
 
   return {
-    async serve(link, message, withhold) {
+    async serve(link, message) {
       const queue = queues.get(link) ?? { waiting: 0, last: Promise.resolve() }
       queues.set(link, queue)
       if (queue.waiting >= LINK_FETCHES_MAX) {
@@ -266,7 +248,7 @@ export function createBlobServer(options: BlobServerOptions): BlobServer {
       }
       queue.waiting++
       // Respond sequentially, so that chunks leave in request order and respect the queue's backpressure.
-      const queuedResponse = queue.last.then(() => respond(link, message, withhold))
+      const queuedResponse = queue.last.then(() => respond(link, message))
       queue.last = queuedResponse.then(
         () => void queue.waiting--,
         () => void queue.waiting--,

@@ -4,16 +4,18 @@ import { mapDelta } from '../../../actors/domain/canonical/canonical-map.ts'
 import { decodeCbor } from '../../../actors/domain/canonical/decode-cbor.ts'
 import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
-import { LINK_DELTA_BYTES_MAX } from './message-bounds.ts'
+import { LINK_DELTA_BYTES_MAX } from '../../../actors/domain/message-bounds.ts'
 import { setNewest } from '../../lib/collections/bounded-map.ts'
+import * as wire from '../../../actors/domain/wire.ts'
 
 /** Turns the bundle `base` into the bundle `target`. */
-export interface BundleDelta {
-  readonly base: Digest
-  readonly target: Digest
+export const bundleDeltaShape = wire.struct({
+  base: wire.digest,
+  target: wire.digest,
   /** An encoded `Delta` of at most `LINK_DELTA_BYTES_MAX`. */
-  readonly steps: Uint8Array
-}
+  steps: wire.bytes(LINK_DELTA_BYTES_MAX),
+})
+export type BundleDelta = wire.Of<typeof bundleDeltaShape>
 
 /** Returns the steps between two bundles, or undefined if they exceed the limit or half of the target's size. */
 export function encodeSteps(base: Uint8Array, target: Uint8Array): Uint8Array | undefined {

@@ -4,7 +4,7 @@ import {
   LINK_APPS_MAX,
   LINK_REASON_LENGTH_MAX,
   LINK_TEXT_LENGTH_MAX,
-} from './message-bounds.ts'
+} from '../../../actors/domain/message-bounds.ts'
 import type { AppReport } from './protocol.ts'
 
 /** Maximum encoded bytes per character. Text may fill half of a message, and the rest is reserved for framing. */

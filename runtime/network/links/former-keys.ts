@@ -1,32 +1,36 @@
 // The messages in which a node asks central which keys a group no longer has, and why.
 
-import type { Revision } from '../../../actors/domain/revision.ts'
+import * as wire from '../../../actors/domain/wire.ts'
 
 /** They fit in a message even with the longest names. */
 export const FORMER_KEYS_MAX = 750
 
 /** A key that an earlier revision had. */
-export type FormerKey = {
-  readonly key: string
-  readonly wasSealed: boolean
+const formerKeyShape = wire.struct({
+  key: wire.shortText,
+  wasSealed: wire.boolean,
   /** The revision that dropped the key. */
-  readonly revision: Revision
+  revision: wire.count,
   /** Set if an undo or rollback returned the key to this revision, before the group had it. Absent for a removal. */
-  readonly undoneTo?: Revision
+  undoneTo: wire.optional(wire.count),
   /** Set if an undo returned the key to its removal in this earlier revision. */
-  readonly removedIn?: Revision
-}
+  removedIn: wire.optional(wire.count),
+})
+export type FormerKey = wire.Of<typeof formerKeyShape>
 
-export interface FormerKeysQuery {
-  readonly t: 'ask-former-keys'
-  readonly group: string
-  readonly revision: Revision
-}
+export const formerKeysQueryShape = wire.struct({
+  t: wire.oneOf('ask-former-keys'),
+  group: wire.name,
+  revision: wire.count,
+})
+export type FormerKeysQuery = wire.Of<typeof formerKeysQueryShape>
 
-export interface FormerKeysAnswer extends Omit<FormerKeysQuery, 't'> {
-  readonly t: 'former-keys'
-  readonly keys: readonly FormerKey[]
-}
+export const formerKeysAnswerShape = wire.struct({
+  ...formerKeysQueryShape.fields,
+  t: wire.oneOf('former-keys'),
+  keys: wire.list(FORMER_KEYS_MAX, formerKeyShape),
+})
+export type FormerKeysAnswer = wire.Of<typeof formerKeysAnswerShape>
 
-/** An agent's response to a process. It is empty if central is unreachable or older. */
+/** An agent's response to a process. It is empty if central is unreachable. */
 export type FormerKeysLookup = { readonly formerKeys?: readonly FormerKey[]; readonly pending?: true }

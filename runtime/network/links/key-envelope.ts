@@ -1,5 +1,5 @@
 import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto'
-import { LINK_KEY_BYTES, LINK_ENVELOPE_LABEL_BYTES } from './message-bounds.ts'
+import { LINK_KEY_BYTES, LINK_ENVELOPE_LABEL_BYTES } from '../../../actors/domain/message-bounds.ts'
 import type { KeyIssue, KeyEnvelope } from './protocol.ts'
 
 /** Gossip keys as central issued them, with the primary encryption key first. */

@@ -12,7 +12,7 @@ import {
   encodeAgentMessage,
   encodeCentralMessage,
 } from './link-codec.ts'
-import { LINK_REASON_LENGTH_MAX } from './message-bounds.ts'
+import { LINK_REASON_LENGTH_MAX } from '../../../actors/domain/message-bounds.ts'
 import type { AgentMessage, CentralMessage } from './protocol.ts'
 
 /** The everyday suite runs a tenth of the inputs, and the full suite all of them. */
@@ -61,7 +61,6 @@ const programs = fc.array(
 const outcomes = fc.array(fc.record({ process: text, code: fc.constantFrom(...OUTCOME_CODES) }), {
   maxLength: 3,
 })
-// Older agents and centrals omit the fields that they do not know.
 const groupReport = fc.oneof(
   fc.record(groupReportFields),
   fc.record({ ...groupReportFields, programs, outcomes }),
@@ -103,8 +102,8 @@ const agentMessage = fc.oneof(
     labels: texts,
     platform: texts,
     version: text,
-    opens: fc.boolean(),
-    deltas: fc.boolean(),
+    opens: fc.constant(true),
+    history: fc.constant(null),
     run: text,
   }),
   fc.record(

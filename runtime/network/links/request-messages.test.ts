@@ -8,7 +8,7 @@ import {
 } from '../../../actors/domain/request-counts.ts'
 import { decodeAgentMessage, encodeAgentMessage } from './link-codec.ts'
 import { LINK_MESSAGE_BYTES_MAX } from './link.ts'
-import { packCounts, unpackCounts } from './packed-counts.ts'
+import { packCounts, unpackCounts } from '../../../actors/domain/packed-counts.ts'
 import type { RequestsAnswer } from './protocol.ts'
 
 const count = fc.oneof(fc.constant(0), fc.nat(300), fc.integer({ min: 0, max: REQUESTS_PER_SLOT_MAX }))

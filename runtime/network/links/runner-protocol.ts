@@ -1,22 +1,22 @@
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { decodeCbor } from '../../../actors/domain/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
-import type { ArgoStatus, Delivery } from '../../../actors/domain/delivery.ts'
+import { deliveryShape } from '../../../actors/domain/delivery.ts'
 import {
-  CHANGE_ACTIONS,
-  type ChangeCounts,
-  type Diagnostic,
+  changeCountsShape,
+  diagnosticShape,
   type EngineName,
   type EngineOptions,
   ENGINES,
-  NOTE_KINDS,
   type OperationFlags,
-  type PlanNote,
-  type ResourceChange,
+  planNoteShape,
+  resourceChangeShape,
   TERRAFORM_BINARIES,
 } from '../../../actors/domain/engine-plan.ts'
+import { RUNNER_TEXT_LENGTH_MAX } from '../../../actors/domain/message-bounds.ts'
 import type { ValueKey } from '../../lib/sealing/value-key.ts'
-import { MessageFields } from './message-fields.ts'
+import { decodeMessage, unknownMessage } from './decode-message.ts'
+import * as wire from '../../../actors/domain/wire.ts'
 
 // The protocol between central and a runner, carried in long messages.
 //
@@ -29,7 +29,6 @@ export const PLAN_NOTES_MAX = 1_000
 export const OUTPUT_NAMES_MAX = 10_000
 export const PLAN_TEXT_LENGTH_MAX = 512 * 1024
 export const DIAGNOSTICS_MAX = 10
-export const DIAGNOSTIC_LENGTH_MAX = 2_000
 export const LOG_LINES_MAX = 2_000
 export const LOG_LINE_LENGTH_MAX = 500
 export const OUTPUTS_BYTES_MAX = 1024 * 1024
@@ -44,9 +43,9 @@ export const OFFER_PARENT_DEPTH_MAX = 8
  * resources.
  */
 export const PLAN_TIMEOUT_MS = 30 * 60_000
-const TEXT_LENGTH_MAX = 2_048
-/** The maximum time that a `Date` can represent. */
-const TIME_MS_MAX = 8.64e15
+/** Engines or features of one runner. */
+const NAMES_MAX = 64
+const runnerText = wire.text(RUNNER_TEXT_LENGTH_MAX)
 
 /**
  * `flags` means that the runner supports `Task.flags` and `Task.kept`. `deliver-templates` stands for `deliver.branch`,
@@ -115,66 +114,70 @@ export interface Target {
   readonly message?: string
 }
 
-export interface PlanResult {
-  readonly is: 'planned'
-  readonly counts: ChangeCounts
-  readonly changes: readonly ResourceChange[]
+const planResultShape = wire.struct({
+  is: wire.oneOf('planned'),
+  counts: changeCountsShape,
+  changes: wire.list(PLAN_CHANGES_MAX, resourceChangeShape),
   /** The engine's human-readable plan. */
-  readonly text: string
-  readonly notes?: readonly PlanNote[]
+  text: wire.text(PLAN_TEXT_LENGTH_MAX),
+  notes: wire.optional(wire.list(PLAN_NOTES_MAX, planNoteShape)),
   /** Without the prefix. Omitted if the engine cannot determine them before the apply. */
-  readonly outputNames?: readonly string[]
+  outputNames: wire.optional(wire.list(OUTPUT_NAMES_MAX, runnerText)),
   /** Those of `outputNames` that keep their value. Omitted if the engine cannot determine that. */
-  readonly stableOutputs?: readonly string[]
+  stableOutputs: wire.optional(wire.list(OUTPUT_NAMES_MAX, runnerText)),
   /** `changes` and `notes` before redaction, as encrypted JSON, for rules. Omitted if nothing was redacted. */
-  readonly unmasked?: string
-}
+  unmasked: wire.optional(wire.text(STATE_LENGTH_MAX)),
+})
+export type PlanResult = wire.Of<typeof planResultShape>
 
-export type TaskResult =
-  | PlanResult
-  /** The plan was applied, even if empty. `outputs` is a CBOR map whose sensitive values are sealed. */
-  | { readonly is: 'done'; readonly outputs: Uint8Array }
-  /** The apply has pushed `deliver.branch`. The runner keeps the plan, to apply it again after the merge. */
-  | { readonly is: 'proposed' }
-  | { readonly is: 'merged' }
-  | { readonly is: 'failed'; readonly diagnostics: readonly Diagnostic[] }
-  /**
-   * The apply was interrupted. The changes in `unknown` may or may not have happened. The state reflects all others.
-   */
-  | { readonly is: 'cut-off'; readonly unknown: readonly ResourceChange[] }
+const taskResultShape = wire.union('is', [
+  planResultShape,
+  // The plan was applied, even if empty. `outputs` is a CBOR map whose sensitive values are sealed.
+  wire.struct({ is: wire.oneOf('done'), outputs: wire.bytes(OUTPUTS_BYTES_MAX) }),
+  // The apply has pushed `deliver.branch`. The runner keeps the plan, to apply it again after the merge.
+  wire.struct({ is: wire.oneOf('proposed') }),
+  wire.struct({ is: wire.oneOf('merged') }),
+  wire.struct({ is: wire.oneOf('failed'), diagnostics: wire.list(DIAGNOSTICS_MAX, diagnosticShape) }),
+  // The apply was interrupted. The changes in `unknown` may or may not have happened. The state reflects all others.
+  wire.struct({ is: wire.oneOf('cut-off'), unknown: wire.list(PLAN_CHANGES_MAX, resourceChangeShape) }),
+])
+export type TaskResult = wire.Of<typeof taskResultShape>
 
 export function failedByOutage(result: TaskResult): boolean {
   return result.is === 'failed' && result.diagnostics.some(({ isOutage }) => isOutage)
 }
 
-export interface Progress {
-  readonly t: 'progress'
-  readonly task: string
-  readonly path: string
+const progressShape = wire.struct({
+  t: wire.oneOf('progress'),
+  task: runnerText,
+  path: runnerText,
   /** The task's log so far, with secrets redacted. */
-  readonly log: readonly string[]
+  log: wire.list(LOG_LINES_MAX, wire.text(LOG_LINE_LENGTH_MAX)),
   /** The engine's encrypted state, if central may not have it yet. */
-  readonly state?: string
+  state: wire.optional(wire.text(STATE_LENGTH_MAX)),
   /** The runner's state is too large to copy. */
-  readonly isStateTooLarge?: boolean
+  isStateTooLarge: wire.optional(wire.boolean),
   /** The encrypted files that runs wrote next to the module. Empty if there are none. */
-  readonly kept?: string
-  readonly delivery?: Delivery
-  readonly result?: TaskResult
-}
+  kept: wire.optional(wire.text(KEPT_LENGTH_MAX)),
+  delivery: wire.optional(deliveryShape),
+  result: wire.optional(taskResultShape),
+})
+export type Progress = wire.Of<typeof progressShape>
 
 export type ToRunner =
   | { readonly t: 'task'; readonly task: Task }
   | { readonly t: 'stop'; readonly task: string }
-export type FromRunner =
-  /** A runner without `delivers` predates `deliver`, and would apply such an operation directly. */
-  | {
-      readonly t: 'engines'
-      readonly engines: readonly EngineName[]
-      readonly delivers?: boolean
-      readonly features?: readonly RunnerFeature[]
-    }
-  | Progress
+
+const enginesShape = wire.struct({
+  t: wire.oneOf('engines'),
+  engines: wire.list(NAMES_MAX, wire.known(...ENGINES)),
+  /** Always true. A central of 0.9.0 reads it. */
+  delivers: wire.optional(wire.boolean),
+  features: wire.optional(wire.list(NAMES_MAX, wire.known(...RUNNER_FEATURES))),
+})
+
+const fromRunnerShape = wire.union('t', [enginesShape, progressShape], unknownMessage)
+export type FromRunner = NonNullable<wire.Of<typeof fromRunnerShape>>
 
 export function encodeRunnerMessage(message: ToRunner | FromRunner): Uint8Array {
   return encodeCanonical(message as unknown as CborValue)
@@ -187,127 +190,5 @@ export function decodeToRunner(bytes: Uint8Array): ToRunner {
 
 /** Returns undefined for a message from a later version. Throws `KONOR_LINK_MALFORMED`. */
 export function decodeFromRunner(bytes: Uint8Array): FromRunner | undefined {
-  const fields = new MessageFields(decodeCbor(bytes), '')
-  const t = fields.text('t', TEXT_LENGTH_MAX)
-  if (t === 'engines') {
-    const named = fields.list('engines', 64, item => item)
-    const features = fields.has('features') ? fields.list('features', 64, item => item) : []
-    return {
-      t,
-      engines: ENGINES.filter(name => named.includes(name)),
-      ...(fields.has('delivers') && { delivers: fields.boolean('delivers') }),
-      ...(features.length > 0 && { features: RUNNER_FEATURES.filter(name => features.includes(name)) }),
-    }
-  }
-  if (t !== 'progress') return undefined
-  return {
-    t,
-    task: fields.text('task', TEXT_LENGTH_MAX),
-    path: fields.text('path', TEXT_LENGTH_MAX),
-    log: fields.textList('log', LOG_LINES_MAX, 'line', LOG_LINE_LENGTH_MAX),
-    ...(fields.has('state') && { state: fields.text('state', STATE_LENGTH_MAX) }),
-    ...(fields.has('isStateTooLarge') && { isStateTooLarge: fields.boolean('isStateTooLarge') }),
-    ...(fields.has('kept') && { kept: fields.text('kept', KEPT_LENGTH_MAX) }),
-    ...(fields.has('delivery') && { delivery: fields.map('delivery', decodeDelivery) }),
-    ...(fields.has('result') && { result: fields.map('result', decodeResult) }),
-  }
-}
-
-function decodeResult(fields: MessageFields): TaskResult {
-  const is = fields.oneOf('is', ['planned', 'done', 'proposed', 'merged', 'failed', 'cut-off'])
-  switch (is) {
-    case 'planned':
-      return {
-        is,
-        counts: fields.map('counts', counts => ({
-          add: counts.integer('add'),
-          change: counts.integer('change'),
-          replace: counts.integer('replace'),
-          destroy: counts.integer('destroy'),
-        })),
-        changes: fields.maps('changes', PLAN_CHANGES_MAX, decodeChange),
-        text: fields.text('text', PLAN_TEXT_LENGTH_MAX),
-        ...(fields.has('notes') && { notes: fields.maps('notes', PLAN_NOTES_MAX, decodeNote) }),
-        ...(fields.has('outputNames') && {
-          outputNames: fields.textList('outputNames', OUTPUT_NAMES_MAX, 'name', TEXT_LENGTH_MAX),
-        }),
-        ...(fields.has('stableOutputs') && {
-          stableOutputs: fields.textList('stableOutputs', OUTPUT_NAMES_MAX, 'name', TEXT_LENGTH_MAX),
-        }),
-        ...(fields.has('unmasked') && { unmasked: fields.text('unmasked', STATE_LENGTH_MAX) }),
-      }
-    case 'done':
-      return { is, outputs: fields.bytes('outputs', OUTPUTS_BYTES_MAX) }
-    case 'proposed':
-    case 'merged':
-      return { is }
-    case 'failed':
-      return { is, diagnostics: fields.maps('diagnostics', DIAGNOSTICS_MAX, decodeDiagnostic) }
-    case 'cut-off':
-      return { is, unknown: fields.maps('unknown', PLAN_CHANGES_MAX, decodeChange) }
-  }
-}
-
-function decodeChange(fields: MessageFields): ResourceChange {
-  return {
-    address: fields.text('address', DIAGNOSTIC_LENGTH_MAX),
-    action: fields.oneOf('action', CHANGE_ACTIONS),
-    ...textsOf(fields, ['why']),
-  }
-}
-
-function decodeNote(fields: MessageFields): PlanNote {
-  const kind = fields.text('kind', TEXT_LENGTH_MAX)
-  return {
-    kind: NOTE_KINDS.find(known => known === kind) ?? 'warning',
-    text: fields.text('text', DIAGNOSTIC_LENGTH_MAX),
-    ...textsOf(fields, ['address']),
-    ...(fields.has('needsApproval') && fields.boolean('needsApproval') && { needsApproval: true as const }),
-  }
-}
-
-function decodeDiagnostic(fields: MessageFields): Diagnostic {
-  return {
-    summary: fields.text('summary', DIAGNOSTIC_LENGTH_MAX),
-    ...textsOf(fields, ['detail', 'address', 'file']),
-    ...(fields.has('line') && { line: fields.integer('line') }),
-    ...(fields.has('isConflict') && fields.boolean('isConflict') && { isConflict: true as const }),
-    ...(fields.has('isOutage') && fields.boolean('isOutage') && { isOutage: true as const }),
-  }
-}
-
-function decodeDelivery(fields: MessageFields): Delivery {
-  const text = (name: string): string => fields.text(name, TEXT_LENGTH_MAX)
-  return {
-    source: text('source'),
-    url: text('url'),
-    branch: text('branch'),
-    folder: text('folder'),
-    ...textsOf(fields, ['commit']),
-    ...(fields.has('argocd') && { argocd: fields.map('argocd', decodeArgo) }),
-    ...(fields.has('proposal') && {
-      proposal: fields.map('proposal', proposal => ({
-        branch: proposal.text('branch', TEXT_LENGTH_MAX),
-        ...textsOf(proposal, ['problem']),
-      })),
-    }),
-  }
-}
-
-function decodeArgo(fields: MessageFields): ArgoStatus {
-  const text = (name: string): string => fields.text(name, DIAGNOSTIC_LENGTH_MAX)
-  return {
-    application: text('application'),
-    sync: text('sync'),
-    health: text('health'),
-    ...textsOf(fields, ['revision', 'message']),
-    seenAtMs: fields.integer('seenAtMs', 0, TIME_MS_MAX),
-  }
-}
-
-function textsOf<Name extends string>(fields: MessageFields, names: readonly Name[]) {
-  const present = names.filter(name => fields.has(name))
-  return Object.fromEntries(present.map(name => [name, fields.text(name, DIAGNOSTIC_LENGTH_MAX)])) as Partial<
-    Record<Name, string>
-  >
+  return decodeMessage(bytes, fromRunnerShape)
 }

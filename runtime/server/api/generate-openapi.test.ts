@@ -8,7 +8,7 @@ interface Document {
   readonly components: { readonly schemas: Readonly<Record<string, object>> }
 }
 
-const generated = generateOpenApi('0.0.0-test', KINDS)
+const generated = generateOpenApi('1.0.0-test', KINDS)
 
 test('the document is OpenAPI 3.1 and all its references resolve', async t => {
   const text = await generated

@@ -83,7 +83,7 @@ test("every route's request schema compiles", async t => {
     logger: silentLogger,
     clock: nodeClock,
     random: nodeRandom,
-    metrics: createMetrics('0.0.0-test'),
+    metrics: createMetrics('1.0.0-test'),
     kinds: KINDS,
     pages: new Map(),
     sessions: new Sessions({ secret: new Uint8Array(32), clock: nodeClock, random: nodeRandom }),

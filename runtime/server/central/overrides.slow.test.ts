@@ -46,7 +46,7 @@ async function shop(t: ExecutionContext, fields = DEEP) {
       socketPath: join(dataDir, 'konor.sock'),
       gossip: '127.0.0.1:0',
       transport: createTcpTransport(),
-      version: '0.0.0-test',
+      version: '1.0.0-test',
       clock: nodeClock,
       random: nodeRandom,
       logger: silentLogger,

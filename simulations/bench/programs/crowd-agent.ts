@@ -4,10 +4,10 @@ import type { DesiredState } from '../../../actors/domain/desired-state.ts'
 import type { GroupReport } from '../../../actors/domain/report.ts'
 import {
   DURATION_MINUTES_MAX,
-  type NodeRequests,
   REQUEST_SLOT_MS,
   REQUEST_SLOTS_MAX,
 } from '../../../actors/domain/request-counts.ts'
+import type { NodeRequests } from '../../../actors/domain/request-reports.ts'
 import type { Token } from '../../../actors/domain/token.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { platformFacts } from '../../../runtime/lib/ports/node/platform-facts.ts'
@@ -88,6 +88,8 @@ export class CrowdAgent implements LinkHandler {
       case 'redeemed':
         this.#node.tokens.shift()
         return this.#joinOrGreet()
+      case 'survey':
+        return this.#send({ t: 'runs', groups: [], isLast: true })
       case 'welcome':
         return this.#welcomed(message)
       case 'desire':
@@ -108,7 +110,7 @@ export class CrowdAgent implements LinkHandler {
   }
 
   #joinOrGreet(): void {
-    const { name, cluster, tokens, servesRequests } = this.#node
+    const { name, cluster, tokens } = this.#node
     const [token] = tokens
     if (token !== undefined) return this.#send({ t: 'redeem', token: token.id, secret: token.secret, name })
     this.#send({
@@ -121,7 +123,7 @@ export class CrowdAgent implements LinkHandler {
       labels: { zone: 'bench' },
       platform: PLATFORM,
       version: 'bench',
-      ...(servesRequests && { requests: true }),
+      history: null,
     })
   }
 

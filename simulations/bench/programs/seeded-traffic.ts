@@ -1,11 +1,11 @@
 // Seeded traffic for the judge of failed requests. The judge is the real one, and it runs as often as in a rollout.
 
 import {
-  type NodeRequests,
   REQUEST_SLOT_MS,
   REQUEST_SLOTS_MAX,
   type RequestCount,
 } from '../../../actors/domain/request-counts.ts'
+import type { NodeRequests } from '../../../actors/domain/request-reports.ts'
 import type { Random } from '../../../runtime/lib/ports/random.ts'
 import { judgeRequests } from '../../../runtime/monitoring/checks/requests/judge-requests.ts'
 import { SAMPLED_NODES_MAX } from '../../../runtime/monitoring/checks/requests/sample-nodes.ts'

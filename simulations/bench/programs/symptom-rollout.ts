@@ -1,7 +1,8 @@
 // Runs a rollout in slots of 5 s, with the agents' histories and central's rules for slow answers and stopped work.
 
 import { addToBucket, bucketOf } from '../../../actors/domain/durations.ts'
-import { type NodeRequests, REQUEST_SLOT_MS } from '../../../actors/domain/request-counts.ts'
+import { REQUEST_SLOT_MS } from '../../../actors/domain/request-counts.ts'
+import type { NodeRequests } from '../../../actors/domain/request-reports.ts'
 import { RequestHistory } from '../../../agent/groups/request-history.ts'
 import { WorkHistory } from '../../../agent/groups/work-history.ts'
 import {

@@ -11,7 +11,7 @@ import {
 import { namespacesOf } from '../../governance/namespaces.ts'
 import { contextOf, isDone, stateValueOf, isInState, liveContextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { LINK_GROUPS_MAX } from '../../../network/links/message-bounds.ts'
+import { LINK_GROUPS_MAX } from '../../../../actors/domain/message-bounds.ts'
 import { freezeOf, groupNamed } from '../state-queries.ts'
 import {
   groupsSelecting,

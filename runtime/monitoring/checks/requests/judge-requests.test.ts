@@ -67,7 +67,6 @@ const CASES: readonly (readonly [string, string, ...Parameters<typeof judge>])[]
   ['a rise from 60% to 100%', 'failed', changed(slots(30, 50), slots(180, 30)), { controls: [] }],
   ['failures of a process with little traffic', 'failed', changed(slots(30, 1, 1), slots(180, 0, 1))],
   ['failures beside a much busier process', 'failed', [failing, changed(slots(30, 0, 1e6), [], 'cache')]],
-  ['failures beside older agents', 'failed', [failing, 'unsupported'], { controls: ['unsupported'] }],
   ['failures while the other nodes are silent', 'inconclusive', failing, { controls: ['silent'] }],
   ['a shared outage', 'unknown', changed(slots(60, 50)), outage],
   ['requests that stopped', 'unknown', changed(slots(30, 0, 0))],
@@ -124,10 +123,9 @@ test('the reason for a rollback has the rates', t => {
 
 test('uptime decides for an older agent and an idle process', t => {
   const idle = slots(30, 0, 0)
-  for (const node of ['unsupported', changed(idle, idle)] as const) {
-    t.like(judge(node), { verdict: 'passed', isUnjudged: true })
-    t.regex(judge(node).findings.join(), /uptime decides/)
-  }
+  const judged = judge(changed(idle, idle))
+  t.like(judged, { verdict: 'passed', isUnjudged: true })
+  t.regex(judged.findings.join(), /uptime decides/)
 })
 
 test('the sample of a large wave is bounded, spans it, and has its rare process', t => {

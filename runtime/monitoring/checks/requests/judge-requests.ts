@@ -11,12 +11,12 @@
  *     100 %, then none   0.5 %         failed after 60 s: a load balancer has ejected it
  */
 import {
-  type NodeRequests,
   REQUEST_PROCESSES_MAX,
   REQUEST_SLOT_MS,
   type RequestCount,
   sumOfRequests,
 } from '../../../../actors/domain/request-counts.ts'
+import type { NodeRequests } from '../../../../actors/domain/request-reports.ts'
 import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
 import type { RequestMemory, RequestResult } from '../../../../policies/vocabulary/request-record.ts'
 import { type CheckResult, type Finding, worstOf } from '../evaluate-checks.ts'
@@ -26,8 +26,8 @@ import { judgeSymptoms, type SymptomOptions } from './judge-symptoms.ts'
 import { evidenceOf, HALF_MINUTE, MINUTE, type ProcessEvidence } from './process-evidence.ts'
 import { brokenRouteText, routeHistoryText } from './route-text.ts'
 
-/** `unsupported` is an older agent. `silent` is a node that did not answer. */
-export type NodeAnswer = NodeRequests | 'unsupported' | 'silent'
+/** `silent` is a node that did not answer. */
+export type NodeAnswer = NodeRequests | 'silent'
 
 export interface RequestEvidence extends SymptomOptions {
   /** The nodes that the wave added. */
@@ -180,11 +180,10 @@ function answersIn(answers: readonly NodeAnswer[]): readonly NodeRequests[] {
 }
 
 function gapsOf(wave: readonly NodeAnswer[], answered: number, processes: number): readonly Finding[] {
-  const able = wave.filter(one => one !== 'unsupported').length
-  if (able - answered > able * SILENT_SHARE_MAX)
+  const silent = wave.length - answered
+  if (silent > wave.length * SILENT_SHARE_MAX)
     return [
-      { verdict: 'unknown', text: `${able - answered} of ${able} nodes did not send their request counts` },
+      { verdict: 'unknown', text: `${silent} of ${wave.length} nodes did not send their request counts` },
     ]
-  const cause = able < wave.length ? 'older agents count no requests' : 'no process counted requests'
-  return processes > 0 ? [] : [{ verdict: 'passed', text: `${cause}, so uptime decides` }]
+  return processes > 0 ? [] : [{ verdict: 'passed', text: 'no process counted requests, so uptime decides' }]
 }

@@ -1,5 +1,5 @@
 import test from 'ava'
-import type { RouteAnswers, RouteReport } from '../../../../actors/domain/request-counts.ts'
+import type { RouteAnswers, RouteReport } from '../../../../actors/domain/request-reports.ts'
 import { ROUTE_DAY_MS } from '../../../../actors/domain/route-counts.ts'
 import { judgeRoute } from './judge-routes.ts'
 

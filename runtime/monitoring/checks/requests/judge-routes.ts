@@ -6,13 +6,8 @@
  *     with the change                 five failures that outnumber its other answers, at most two successes, over 30 s
  *     without the change              it has not begun to fail too
  */
-import {
-  type RequestCount,
-  type RouteAnswers,
-  type RouteReport,
-  successesOf,
-  sumOfRequests,
-} from '../../../../actors/domain/request-counts.ts'
+import { type RequestCount, successesOf, sumOfRequests } from '../../../../actors/domain/request-counts.ts'
+import type { RouteAnswers, RouteReport } from '../../../../actors/domain/request-reports.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
 import {
   type BrokenRoute,

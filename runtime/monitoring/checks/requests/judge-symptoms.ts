@@ -1,7 +1,8 @@
 // Applies `onSlow` and `onStoppedWork`. Under `warn`, a symptom is no finding, so it never lengthens a bake.
 
 import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
-import type { NodeRequests, RequestComparison } from '../../../../actors/domain/request-counts.ts'
+import type { RequestComparison } from '../../../../actors/domain/request-counts.ts'
+import type { NodeRequests } from '../../../../actors/domain/request-reports.ts'
 import { type RequestWarnings, warningsIn } from '../../../../policies/vocabulary/request-record.ts'
 import type { Finding } from '../evaluate-checks.ts'
 import { latestMedians, slownessOf } from './slow-answers.ts'

@@ -1,12 +1,7 @@
 // Adds up what several nodes report about one route.
 
-import {
-  type RouteAnswers,
-  type RouteReport,
-  type RouteSuccess,
-  successesOf,
-  sumOfRequests,
-} from '../../../../actors/domain/request-counts.ts'
+import { successesOf, sumOfRequests } from '../../../../actors/domain/request-counts.ts'
+import type { RouteAnswers, RouteReport, RouteSuccess } from '../../../../actors/domain/request-reports.ts'
 import { groupBy } from '../../../lib/collections/group-by.ts'
 
 /** Returns the newest revision that some node has cleared, and the age of the newest cleared success. */

@@ -4,13 +4,13 @@ import { isElevated, isWorse, usualCountOf } from '../../../../actors/domain/com
 import {
   failureRateOf,
   NO_REQUESTS,
-  type NodeRequests,
   REQUEST_SLOT_MS,
   REQUEST_SLOTS_MAX,
   type RequestCount,
   successesOf,
   sumOfRequests,
 } from '../../../../actors/domain/request-counts.ts'
+import type { NodeRequests } from '../../../../actors/domain/request-reports.ts'
 import { isEnoughToJudge } from '../../../../actors/domain/traffic.ts'
 
 /** Newest first. */

@@ -13,8 +13,8 @@ import { sampleHistory } from './sample-nodes.ts'
 /** How long a poll waits for its slowest node. */
 const ANSWER_TIMEOUT_MS = 3_000
 
-/** Sends a query to a node's agent, or returns why it cannot. */
-export type SendRequestsQuery = (node: string, query: RequestsQuery) => 'sent' | 'unsupported' | 'silent'
+/** Sends a query to a node's agent. Returns false if the node is not connected. */
+export type SendRequestsQuery = (node: string, query: RequestsQuery) => boolean
 
 export interface PollResult {
   readonly answers: readonly (readonly NodeAnswer[])[]
@@ -24,7 +24,7 @@ export interface PollResult {
 /** Asks agents for their request counts. Each answer is complete, so a restart of central loses no evidence. */
 export class RequestPoll {
   /** Set once the links are open. */
-  send: SendRequestsQuery = () => 'silent'
+  send: SendRequestsQuery = () => false
   readonly pacer: PollPacer
   readonly routes = new RouteFindings()
   readonly #clock: Clock
@@ -102,8 +102,8 @@ export class RequestPoll {
       this.#open.set(query.n, record)
       const historyMax = this.routes.memory.routesPerGroup
       for (const node of nodes) {
-        const outcome = this.send(node, sources.includes(node) ? { ...query, historyMax } : query)
-        if (outcome !== 'sent') record(node, outcome)
+        const isSent = this.send(node, sources.includes(node) ? { ...query, historyMax } : query)
+        if (!isSent) record(node, 'silent')
       }
     })
   }

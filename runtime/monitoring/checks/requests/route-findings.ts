@@ -1,14 +1,14 @@
 import type { Revision } from '../../../../actors/domain/revision.ts'
-import type { RouteKey, RouteReport } from '../../../../actors/domain/request-counts.ts'
+import type { RouteKey, RouteReport } from '../../../../actors/domain/request-reports.ts'
 import {
-  ASKED_ROUTES_MAX,
-  type AskedRoute,
   type BrokenRoute,
   type ChangeAt,
   mostlyFails,
   routeId,
   workingAnswers,
 } from '../../../../actors/domain/route-counts.ts'
+import type { AskedRoute } from '../../../../actors/domain/request-reports.ts'
+import { ASKED_ROUTES_MAX } from '../../../../actors/domain/request-counts.ts'
 import { BROKEN_ROUTES_MAX, openRoutes } from '../../../../actors/group/broken-routes.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { groupBy } from '../../../lib/collections/group-by.ts'

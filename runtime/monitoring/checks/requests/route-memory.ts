@@ -2,11 +2,8 @@
  * Central's copy of the routes' history, which outlasts a deploy and an agent's restart. Each route has one report,
  * pooled over the nodes of a poll. Polls overlap, so their counts replace each other, and are never added.
  */
-import {
-  type RouteAnswers,
-  type RouteReport,
-  sumOfRequests,
-} from '../../../../actors/domain/request-counts.ts'
+import { sumOfRequests } from '../../../../actors/domain/request-counts.ts'
+import type { RouteAnswers, RouteReport } from '../../../../actors/domain/request-reports.ts'
 import {
   type ChangeAt,
   historySize,
@@ -15,9 +12,9 @@ import {
   ROUTE_ANSWERS_MIN,
   ROUTE_DAY_MS,
   routeId,
-  ROUTES_MAX,
   workingAnswers,
 } from '../../../../actors/domain/route-counts.ts'
+import { ROUTES_MAX } from '../../../../actors/domain/request-counts.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { groupBy } from '../../../lib/collections/group-by.ts'
 import { beforeAgeOf, byRevision, clearedOf } from './pool-routes.ts'

@@ -19,13 +19,12 @@ import {
 import {
   DURATION_MINUTES_MAX,
   failureRateOf,
-  type NodeRequests,
-  type ProcessDurations,
   REQUEST_SLOT_MS,
   REQUEST_SLOTS_MAX,
   type RequestComparison,
   type RequestCount,
 } from '../../../../actors/domain/request-counts.ts'
+import type { NodeRequests, ProcessDurations } from '../../../../actors/domain/request-reports.ts'
 import { isEnoughToJudge } from '../../../../actors/domain/traffic.ts'
 import { provenWindows } from './failure-rates.ts'
 import {

@@ -2,7 +2,8 @@
  * Finds named work that has stopped with the change. Every sampled node must have done it in both halves of the three
  * minutes before. That excludes a standby, and a scheduler whose leader moves. An empty queue stops everywhere.
  */
-import { type NodeRequests, WORK_SLOT_MS } from '../../../../actors/domain/request-counts.ts'
+import { WORK_SLOT_MS } from '../../../../actors/domain/request-counts.ts'
+import type { NodeRequests } from '../../../../actors/domain/request-reports.ts'
 import { visibleText } from '../../../lib/text/printable-text.ts'
 import { type Symptom, SYMPTOM_LASTS_MS } from './symptom.ts'
 

@@ -7,7 +7,7 @@ import { callerOf } from '../authenticate.ts'
 import { addRoute } from '../schemas/route-schema.ts'
 import { array, boolean, closed, object, ref, text } from '../../../core/manifest/json-schema.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
-import { LINK_CENTRALS_MAX, LINK_TEXT_LENGTH_MAX } from '../../../network/links/message-bounds.ts'
+import { LINK_CENTRALS_MAX, LINK_TEXT_LENGTH_MAX } from '../../../../actors/domain/message-bounds.ts'
 import {
   announcedSchema,
   type CentralView,

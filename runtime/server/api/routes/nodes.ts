@@ -8,7 +8,7 @@ import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { redactNode } from '../redact.ts'
 import { pageOf } from '../schemas/components.ts'
 import { nameParam, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
-import { LINK_TEXT_LENGTH_MAX } from '../../../network/links/message-bounds.ts'
+import { LINK_TEXT_LENGTH_MAX } from '../../../../actors/domain/message-bounds.ts'
 import { closed, ref, text } from '../../../core/manifest/json-schema.ts'
 
 const tag = 'nodes'

@@ -57,7 +57,7 @@ async function serverWithApp(t: ExecutionContext) {
     socketPath: join(directory, 'konor.sock'),
     gossip: '127.0.0.1:0',
     transport: createTcpTransport(),
-    version: '0.0.0-test',
+    version: '1.0.0-test',
     apps: server,
     clock: nodeClock,
     random: nodeRandom,

@@ -50,8 +50,7 @@ export function leaderLinkGuard({
       if (node === undefined) return undefined
       seconds.followsThis(node, hello.met)
       await leader.fence({ timeline: hello.timeline, epoch: hello.epoch })
-      const canReport = hello.history !== undefined
-      return canReport && (isOfEarlier || !isHeld) ? surveyed => adoption.adopt(node, surveyed) : undefined
+      return isOfEarlier || !isHeld ? surveyed => adoption.adopt(node, surveyed) : undefined
     },
   }
 }

@@ -6,7 +6,7 @@ import type { SendRequestsQuery } from '../../../monitoring/checks/requests/requ
 import { createBlobServer } from '../../../network/links/blob-transfer.ts'
 import { encodeCentralMessage } from '../../../network/links/link-codec.ts'
 import type { Link } from '../../../network/links/link.ts'
-import { LINK_CENTRALS_MAX } from '../../../network/links/message-bounds.ts'
+import { LINK_CENTRALS_MAX } from '../../../../actors/domain/message-bounds.ts'
 import type { CentralMessage } from '../../../network/links/protocol.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import type { Faults } from '../../../lib/ports/fault-points.ts'
@@ -168,13 +168,7 @@ export class AgentLinks implements SessionHost<AgentSession> {
     return session !== undefined
   }
 
-  readonly askRequests: SendRequestsQuery = (node, query) => {
-    const session = this.#welcomed.get(node)
-    if (session === undefined) return 'silent'
-    if (session.accepts.requests !== true) return 'unsupported'
-    session.send(query)
-    return 'sent'
-  }
+  readonly askRequests: SendRequestsQuery = (node, query) => this.send(node, query)
 
   /** Returns the gossip key stage that each connected node reported, or 0 if it reported none. */
   keyStages(): ReadonlyMap<string, number> {
@@ -219,7 +213,7 @@ export class AgentLinks implements SessionHost<AgentSession> {
     return isTaken
   }
 
-  /** For an older agent only the host is known, and many agents share one behind a relay or a swarm. */
+  /** The host alone does not identify an agent, because many share one behind a relay or a swarm. */
   #isSameAgent(one: AgentSession, other: AgentSession): boolean {
     const [run, otherRun] = [this.#runs.get(one), this.#runs.get(other)]
     const isOther = run !== undefined && otherRun !== undefined && run !== otherRun

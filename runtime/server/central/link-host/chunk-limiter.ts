@@ -1,4 +1,4 @@
-import type { BlobServer, BlobAccessCheck } from '../../../network/links/blob-transfer.ts'
+import type { BlobServer } from '../../../network/links/blob-transfer.ts'
 import type { Link } from '../../../network/links/link.ts'
 import type { FetchMessage } from '../../../network/links/protocol.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
@@ -25,7 +25,7 @@ export class ChunkLimiter {
   }
 
   /** Serves one fetch when a slot is free. Resolves when the response is queued on its link. */
-  async serve(link: Link, message: FetchMessage, withhold?: BlobAccessCheck): Promise<void> {
+  async serve(link: Link, message: FetchMessage): Promise<void> {
     if (this.#inFlight >= CHUNKS_AT_ONCE_MAX) await new Promise<void>(resolve => this.#waiting.push(resolve))
     else this.#inFlight++
     const cancel = { timer: () => {} }
@@ -38,7 +38,7 @@ export class ChunkLimiter {
     }
     cancel.timer = this.#clock.startTimer(CHUNK_SLOT_MS, release)
     try {
-      await this.#blobs.serve(link, message, withhold)
+      await this.#blobs.serve(link, message)
     } finally {
       void link.drained().then(release)
     }

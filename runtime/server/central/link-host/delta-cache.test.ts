@@ -20,11 +20,11 @@ async function started(t: ExecutionContext) {
   t.teardown(() => world.stop())
   await world.core.apply(declared(1))
   await world.core.quiet()
-  async function join(name: string, accepts: object): Promise<TestAgent> {
+  async function join(name: string): Promise<TestAgent> {
     const agent = await world.dial(name)
     agent.redeem(await world.token('web'))
     await agent.next('redeemed')
-    agent.hello(undefined, accepts)
+    agent.hello()
     await agent.next('desire')
     return agent
   }
@@ -35,7 +35,7 @@ const deltasOf = (agent: TestAgent) => agent.all('desire').flatMap(({ deltas = [
 
 test('a change and its rollback each reach an agent as one delta from a bundle named on its link', async t => {
   const { world, join } = await started(t)
-  const agent = await join('a', { opens: true, deltas: true })
+  const agent = await join('a')
   const first = agent.desire('web')?.committed?.digest
   await agent.report('web', { revision: 1, phase: 'applied' }, 1)
   await world.core.apply(declared(2))
@@ -43,7 +43,7 @@ test('a change and its rollback each reach an agent as one delta from a bundle n
   await agent.report('web', { revision: 2, phase: 'applied' }, 2)
   await settle()
   const second = agent.desire('web')?.committed?.digest
-  const late = await join('late', { opens: true, deltas: true })
+  const late = await join('late')
   t.deepEqual(deltasOf(late), [], 'a new node learns nothing about an earlier bundle')
   await world.core.rollback('web')
   await settle()
@@ -60,20 +60,6 @@ test('a change and its rollback each reach an agent as one delta from a bundle n
   for (const { target } of deltas) {
     const built = await received.rebuild(target, base => world.core.leader.getBlob(base))
     t.is(built && digestOfBytes(built), target)
-  }
-})
-
-test('an agent that does not accept deltas or sealed values gets no delta and can fetch the bundle', async t => {
-  const { world, join } = await started(t)
-  const agents = [await join('a', { opens: true }), await join('b', { deltas: true })]
-  await world.core.apply(declared(2))
-  await settle()
-  for (const agent of agents) {
-    t.deepEqual(deltasOf(agent), [])
-    const digest = agent.desire('web')?.candidate?.digest
-    if (digest === undefined) return t.fail('no candidate')
-    agent.send({ t: 'fetch', digest, offset: 0 })
-    t.is(digestOfBytes((await agent.next('chunk')).bytes), digest)
   }
 })
 

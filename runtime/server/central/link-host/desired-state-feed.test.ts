@@ -118,7 +118,7 @@ test("a job in one group does not recompute another group's desired state, but a
     sendGroups: () => true,
   })
   core.leader.onFolded(({ changed }) => feed.markChanged(changed))
-  feed.add({ link: { send: () => true } as unknown as Link, node: 'a', groups: new Map(), accepts: {} })
+  feed.add({ link: { send: () => true } as unknown as Link, node: 'a', groups: new Map() })
   read.clear()
 
   await core.apply(
@@ -152,8 +152,7 @@ async function changeWidely(afterFirst: (feed: DesiredStateFeed, sentBefore: num
     })
     return true
   }
-  for (const node of groups)
-    feed.add({ link: { send } as unknown as Link, node, groups: new Map(), accepts: {} })
+  for (const node of groups) feed.add({ link: { send } as unknown as Link, node, groups: new Map() })
   await core.apply(manifests(shared(2)))
   await core.quiet()
   await core.stop()
@@ -177,6 +176,6 @@ test('flush sends the rest of a wide change at once', async t => {
 test('a node that connects between two steps of a wide change gets only the new state', async t => {
   const messages: Uint8Array[] = []
   const link = { send: (bytes: Uint8Array) => messages.push(bytes) > 0 } as unknown as Link
-  await changeWidely(feed => feed.add({ link, node: 'late', groups: new Map(), accepts: {} }))
+  await changeWidely(feed => feed.add({ link, node: 'late', groups: new Map() }))
   t.like(messages.map(decodeCentralMessage), [{ desire: { candidate: { revision: 2 } } }])
 })

@@ -6,9 +6,8 @@ import type { Leader } from '../../../core/leader/leader.ts'
 import { joinedVia, peerKeyGenerationOf } from '../../../core/leader/selection.ts'
 import { encodeCentralMessage } from '../../../network/links/link-codec.ts'
 import type { Link } from '../../../network/links/link.ts'
-import { LINK_INLINE_BUNDLE_BYTES_MAX } from '../../../network/links/message-bounds.ts'
+import { LINK_INLINE_BUNDLE_BYTES_MAX } from '../../../../actors/domain/message-bounds.ts'
 import type { DesiredStateMessage } from '../../../network/links/protocol.ts'
-import { maySeal } from '../../../lib/sealing/sealed-value.ts'
 import type { Faults } from '../../../lib/ports/fault-points.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import { historyField } from '../../../core/leader/own-history.ts'
@@ -68,10 +67,6 @@ export interface DesiredStateReceiver {
   readonly link: Link
   readonly node: string
   readonly groups: Map<string, GroupOnLink>
-  /** As in `hello`. */
-  readonly accepts: {
-    readonly [Feature in 'opens' | 'regroups' | 'deltas' | 'variants' | 'requests']?: boolean | undefined
-  }
 }
 
 export interface DesiredStateFeedOptions {
@@ -298,9 +293,9 @@ export class DesiredStateFeed {
     // has, and what it runs after a takeover.
     const { isHeld, keepsValues } = current.groupState
     if ((isHeld || keepsValues !== undefined) && !known.reported && !share.removed) return
-    const offer = this.#offerOf(current, share, receiver)
+    const offer = this.#offerOf(current, share)
     if (known.sent?.key === offer.key) return
-    if (!this.#send(receiver, group, this.#bytesAfter(known.sent, offer, receiver))) return
+    if (!this.#send(receiver, group, this.#bytesAfter(known.sent, offer))) return
     known.sent = offer
     const { candidate } = share
     known.sentCandidate = candidate && { candidate, whileHeld: isHeld }
@@ -308,12 +303,10 @@ export class DesiredStateFeed {
   }
 
   /** Adds what saves a fetch. The first message inlines no bundle, because a reconnecting agent has its bundles. */
-  #bytesAfter(sent: Offer | undefined, offer: Offer, { accepts }: DesiredStateReceiver): Uint8Array {
+  #bytesAfter(sent: Offer | undefined, offer: Offer): Uint8Array {
     const { share, message, bytes, withBundle, withDeltas } = offer
     if (withBundle !== undefined)
       return sent === undefined || isNamed(sent, withBundle.digest) ? bytes : withBundle.bytes
-    // A delta may contain sealed values.
-    if (accepts.deltas !== true || accepts.opens !== true) return bytes
     const deltas = this.#deltas.between(sent?.share, share)
     if (deltas.length === 0) return bytes
     const key = deltas.map(({ base, target }) => base + target).join()
@@ -353,23 +346,17 @@ export class DesiredStateFeed {
     return renewed
   }
 
-  #offerOf(
-    { groupState, offers, timeline, epoch }: Current,
-    share: NodeGroupState,
-    { accepts }: DesiredStateReceiver,
-  ): Offer {
+  #offerOf({ groupState, offers, timeline, epoch }: Current, share: NodeGroupState): Offer {
     const isVariant = share.committed !== null && groupState.varying.has(share.committed.revision)
-    // An older agent cannot verify the signature of a variant.
-    const isUnsigned = isVariant && accepts.variants !== true
     const own = `${share.applyTimeoutMs}${share.excused ? ' excused' : ''}`
     const content = `${desiredStateKey({ ...groupState, ...share })} ${own}`
     const watched = watchKey(groupState)
-    const key = `${timeline} ${share.removed} ${content}${watched}${isUnsigned ? ' unsigned' : ''}`
+    const key = `${timeline} ${share.removed} ${content}${watched}`
     const known = offers.get(key)
     if (known !== undefined) return known
     const desiredState = desiredStateFrom(groupState, share, { ...this.#leader.position, timeline, epoch })
     const traced = groupState.trace === null ? {} : { traceparent: traceparentOf(groupState.trace, key) }
-    const proven = isUnsigned ? {} : this.#proofField(groupState, share, { timeline, epoch, isVariant })
+    const proven = this.#proofField(groupState, share, { timeline, epoch, isVariant })
     const message = {
       t: 'desire',
       desire: desiredState,
@@ -388,12 +375,11 @@ export class DesiredStateFeed {
     return offer
   }
 
-  /** A bundle with sealed values is never inlined. The fetch checks whether the agent may have it. */
   #smallBundle({ candidate, committed }: NodeGroupState): { digest: Digest; bundle: Uint8Array } | undefined {
     const newest = candidate ?? committed
     if (newest === null || newest.sizeBytes > LINK_INLINE_BUNDLE_BYTES_MAX) return undefined
     const bundle = this.#leader.cachedBlob?.(newest.digest)
-    return bundle === undefined || maySeal(bundle) ? undefined : { digest: newest.digest, bundle }
+    return bundle && { digest: newest.digest, bundle }
   }
 
   /**

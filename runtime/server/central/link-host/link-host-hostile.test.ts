@@ -132,6 +132,7 @@ test('a malformed message closes the link with a code, and an unknown message ty
   for (const [more, code] of [
     [{ cluster: 'c2' }, 'KONOR_LINK_OTHER_CLUSTER'],
     [{ protocol: [2, 9] }, 'KONOR_LINK_PROTOCOL'],
+    [{ version: '0.8.12' }, 'KONOR_LINK_PROTOCOL'],
   ] as const) {
     const agent = await world.dial('n6')
     agent.hello({ timeline: 0, epoch: 0 }, more)

@@ -216,7 +216,14 @@ export class TestAgent {
   }
 
   hello(order = { timeline: 0, epoch: 0 }, more: object = {}): void {
-    const hello = { t: 'hello', protocol: [1, 1], cluster: 'c1', name: this.name, version: '1.0.0' } as const
+    const hello = {
+      t: 'hello',
+      protocol: [1, 1],
+      cluster: 'c1',
+      name: this.name,
+      version: '1.0.0',
+      history: null,
+    } as const
     this.send({ ...hello, ...order, labels: { tier: 'a' }, platform: { os: 'linux' }, ...more })
   }
 
@@ -261,7 +268,8 @@ export class TestAgent {
 
   #take(bytes: Uint8Array): void {
     const message = decodeCentralMessage(bytes)
-    if (message !== undefined) this.received.push(message)
+    if (message?.t === 'survey') this.send({ t: 'runs', groups: [], isLast: true })
+    else if (message !== undefined) this.received.push(message)
     this.#wake()
   }
 }

@@ -3,7 +3,7 @@ import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { BlobFetcher } from '../../../network/links/blob-transfer.ts'
 import { encodeCentralMessage } from '../../../network/links/link-codec.ts'
 import type { Link } from '../../../network/links/link.ts'
-import { LINK_GROUPS_MAX } from '../../../network/links/message-bounds.ts'
+import { LINK_GROUPS_MAX } from '../../../../actors/domain/message-bounds.ts'
 import type { AgentHello, AgentMessage, GroupRun } from '../../../network/links/protocol.ts'
 
 /** The revisions that a node runs, with access to their bundles. */

@@ -41,16 +41,9 @@ async function fetchShop(agent: TestAgent): Promise<void> {
   })
 }
 
-test('an agent that cannot decrypt sealed values is denied a bundle that contains them', async t => {
-  const { agent } = await joined(t)
-  await agent.welcomed()
-  await fetchShop(agent)
-  t.like(await agent.next('refused'), { code: 'KONOR_SEAL_AGENT_OLD', final: false })
-})
-
 test('an agent receives value keys only for its own groups', async t => {
   const { world, agent } = await joined(t)
-  agent.hello(undefined, { opens: true })
+  agent.hello()
   await agent.next('welcome')
   await fetchShop(agent)
   const { password = null } = mapInBlob((await agent.next('chunk')).bytes)

@@ -1,3 +1,4 @@
+import { versionSkew } from '../../../core/contract/version-skew.ts'
 import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
@@ -62,6 +63,9 @@ export interface SessionHost<Session> {
   left(session: Session): void
 }
 
+/** Central supports the agents of the previous release. An earlier one could serve a sealed value as its ciphertext. */
+const AGENT_VERSION_MIN = '0.9.0'
+
 /**
  * Validates a `hello` before it reaches the state machine. Throws `KONOR_LINK_OTHER_CLUSTER` or `KONOR_LINK_PROTOCOL`.
  * Throws `KONOR_LINK_MALFORMED` for a timeline or epoch that no restore explains, so that one bad agent cannot exhaust
@@ -75,6 +79,11 @@ export function checkHello(hello: AgentHello, clusterId: string, position: Posit
     throw new KonorError(
       'KONOR_LINK_PROTOCOL',
       `the agent supports protocol versions ${min} to ${max}, but this central supports ${LINK_PROTOCOL.min} to ${LINK_PROTOCOL.max}`,
+    )
+  if (versionSkew(hello.version, AGENT_VERSION_MIN) === 'behind')
+    throw new KonorError(
+      'KONOR_LINK_PROTOCOL',
+      `the agent has version ${hello.version}, but this central needs ${AGENT_VERSION_MIN} or later: upgrade the agent`,
     )
   const latestMs = Math.max(position.timeline, wallMs) + TIMELINE_AHEAD_MS_MAX
   const isTooFarAhead = hello.timeline > latestMs || hello.epoch - position.epoch > EPOCH_JUMP_MAX
@@ -123,15 +132,14 @@ export function welcomeOf(
  */
 export function sendGroups(
   { leader, membership }: Pick<SessionHost<unknown>, 'leader' | 'membership'>,
-  { link, node, accepts: { regroups } }: DesiredStateReceiver,
+  { link, node }: DesiredStateReceiver,
 ): boolean {
   const { timeline, epoch } = leader.position
   const groups = groupsOf(leader.view, node)
   const keys = membership && {
     bundleKeys: bundleKeysOf(leader.view, membership, node, groups),
   }
-  if (regroups === true && link.send(encodeCentralMessage({ t: 'groups', timeline, epoch, groups, ...keys })))
-    return true
+  if (link.send(encodeCentralMessage({ t: 'groups', timeline, epoch, groups, ...keys }))) return true
   link.close()
   return false
 }

@@ -4,7 +4,7 @@ import type { ErrorCode } from '../../../../actors/domain/errors/index.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { claimsOf } from '../../../core/leader/own-history.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
-import { LINK_FETCHES_MAX, type BlobAccessCheck } from '../../../network/links/blob-transfer.ts'
+import { LINK_FETCHES_MAX } from '../../../network/links/blob-transfer.ts'
 import { decodeAgentMessage, encodeCentralMessage } from '../../../network/links/link-codec.ts'
 import type { Link, LinkHandler } from '../../../network/links/link.ts'
 import { LongMessages } from '../../../network/links/long-messages.ts'
@@ -36,29 +36,11 @@ import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { scopesOf, type Seals } from '../../../lib/sealing/seals.ts'
 import type { ValueKey } from '../../../lib/sealing/value-key.ts'
-import { mapInBlob } from '../../../core/manifest/canonical-entries.ts'
-import { holdsSealed, maySeal } from '../../../lib/sealing/sealed-value.ts'
 import { groupsOf } from './desired-state.ts'
 import { tokenLabelsOf } from '../../../core/leader/commands/machine-rights.ts'
 import type { NodeLabels } from '../../../../actors/domain/node-labels.ts'
 import { pathsFor, trustedLabels } from '../../../../actors/domain/layering.ts'
 import { findFormerKeys } from './find-former-keys.ts'
-
-const REFUSAL = {
-  code: 'KONOR_SEAL_AGENT_OLD',
-  message:
-    "the revision contains sealed values, which this agent cannot decrypt: upgrade the agent to central's version",
-}
-
-/** Cached per blob, because agents request a bundle in many chunks. */
-const known = new WeakMap<Uint8Array, boolean>()
-
-/** Withholds bundles with sealed values. An agent that cannot decrypt them would serve the ciphertext as the value. */
-const withholdSealed: BlobAccessCheck = blob => {
-  const holds = known.get(blob) ?? (maySeal(blob) && holdsSealed(mapInBlob(blob)))
-  known.set(blob, holds)
-  return holds ? REFUSAL : undefined
-}
 
 /**
  * Handles one agent link: redemptions, `hello`, and after `welcome`, incoming reports and outgoing desired state. Any
@@ -78,8 +60,6 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
   /** Newest gossip key stage that the agent has acknowledged. */
   keyStage = 0
   pongs = 0
-  /** Copied from `hello`. */
-  accepts: DesiredStateReceiver['accepts'] = {}
   #isEnded = false
   #survey: RevisionSurvey | undefined
   /** Set only for runners. */
@@ -305,13 +285,6 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
       return this.refuse('KONOR_ENGINE_NO_LEADER', 'the agent has already seen a newer leader')
     if (this.#identity() !== node) return this.#refuseUnknown()
     if (!this.#host.admit(this, node)) return
-    this.accepts = {
-      opens: hello.opens,
-      regroups: hello.regroups,
-      deltas: hello.deltas,
-      requests: hello.requests,
-      variants: hello.variants,
-    }
     const welcome = welcomeOf(this.#host, node, keeps)
     this.#sendOrClose(welcome)
     if (this.#host.membership !== undefined) this.send({ t: 'ping', n: this.#host.membership.keyStage })
@@ -365,7 +338,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
       return this.#refuseFetch(message, 'KONOR_LINK_BLOB_BUSY', 'too many concurrent downloads')
     this.#fetches++
     chunks
-      .serve(this.link, message, this.accepts.opens === true ? undefined : withholdSealed)
+      .serve(this.link, message)
       .catch((thrown: unknown) => this.#fail(thrown))
       .finally(() => this.#fetches--)
   }

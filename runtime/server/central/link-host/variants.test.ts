@@ -12,7 +12,7 @@ const DECLARED = manifests(
 )
 
 /** Connects an agent that reports the label `tier=a` itself, but has no token labels. */
-async function connected(t: ExecutionContext, hello: object) {
+async function connected(t: ExecutionContext) {
   const world = await TestHost.start()
   t.teardown(() => world.stop())
   await world.core.apply(DECLARED)
@@ -20,7 +20,7 @@ async function connected(t: ExecutionContext, hello: object) {
   const agent = await world.dial('n1')
   agent.redeem(await world.token('shop'))
   await agent.next('redeemed')
-  agent.hello(undefined, { opens: true, ...hello })
+  agent.hello()
   const message = await agent.next('desire')
   const committed = groupNamed(world.core.leader.view, 'shop')?.committed
   if (!committed) throw new Error('the group has not committed')
@@ -28,14 +28,8 @@ async function connected(t: ExecutionContext, hello: object) {
   return { world, agent, message, own: { revision: 1, ...bundleFor(committed) }, other }
 }
 
-test('an agent that predates variants gets its own variant, without a signature to share', async t => {
-  const { message, own } = await connected(t, {})
-  t.deepEqual(message.desire.committed, own)
-  t.is(message.proof, undefined)
-})
-
 test('the signature of a variant does not pass as that of a whole revision', async t => {
-  const { message, own } = await connected(t, { variants: true })
+  const { message, own } = await connected(t)
   const { desire, proof = new Uint8Array() } = message
   const statement = { cluster: 'c1', group: 'shop', timeline: desire.timeline, epoch: desire.epoch, ...own }
   const { publicKey } = keyPairOf('central')
@@ -44,7 +38,7 @@ test('the signature of a variant does not pass as that of a whole revision', asy
 })
 
 test('a node gets neither the bundle nor the value keys of another variant', async t => {
-  const { world, agent, other } = await connected(t, { variants: true })
+  const { world, agent, other } = await connected(t)
   agent.send({ t: 'fetch', digest: other.digest, offset: 0 })
   t.like(await agent.next('refused'), { code: 'KONOR_LINK_BLOB_REFUSED' })
   const idsOf = (path: string): string[] => world.core.leader.seals.keysOf(path).map(({ id }) => id)

@@ -4,7 +4,7 @@ import type { KeyringPhase } from '../../../../actors/keyring/statechart.ts'
 import { ADMIN, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { openKeyEnvelope, envelopeLabelOf } from '../../../network/links/key-envelope.ts'
 import { decodeCentralMessage, encodeCentralMessage } from '../../../network/links/link-codec.ts'
-import { LINK_ENVELOPE_BYTES_MAX, LINK_ENVELOPES_MAX } from '../../../network/links/message-bounds.ts'
+import { LINK_ENVELOPE_BYTES_MAX, LINK_ENVELOPES_MAX } from '../../../../actors/domain/message-bounds.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import {
   deriveBundleKey,

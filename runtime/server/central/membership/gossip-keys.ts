@@ -5,7 +5,7 @@ import { contextOf, stateValueOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { MemberId } from '../../../network/gossip/core/messages.ts'
 import { type IssuedKeys, sealKeyEnvelope } from '../../../network/links/key-envelope.ts'
-import { LINK_ENVELOPES_MAX } from '../../../network/links/message-bounds.ts'
+import { LINK_ENVELOPES_MAX } from '../../../../actors/domain/message-bounds.ts'
 import type { KeyEnvelope, EnvelopeDelivery } from '../../../network/links/protocol.ts'
 import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 

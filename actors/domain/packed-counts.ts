@@ -3,7 +3,8 @@
  * Each list has the number of its leading zeros, the number of the other counts, and those counts. Each number has
  * seven bits per byte, lowest first. The high bit means that another byte follows.
  */
-import { REQUESTS_PER_SLOT_MAX } from '../../../actors/domain/request-counts.ts'
+import { REQUESTS_PER_SLOT_MAX } from './request-counts.ts'
+import * as wire from './wire.ts'
 
 type Lists = readonly (readonly number[])[]
 
@@ -27,6 +28,12 @@ export function packCounts(lists: Lists): Uint8Array {
     for (const count of list.slice(zeros)) write(count)
   }
   return Uint8Array.from(bytes)
+}
+
+export function packedCounts(listsMax: number, lengthMax: number): wire.Shape<Lists> {
+  return value =>
+    (value instanceof Uint8Array ? unpackCounts(value, listsMax, lengthMax) : undefined) ??
+    wire.mismatch(`at most ${listsMax} packed lists of ${lengthMax} counts`)
 }
 
 /** Returns undefined for malformed bytes, and beyond either limit. */

@@ -1,4 +1,4 @@
-// Size limits for messages. The decoder rejects anything larger, and `clip-text.ts` truncates texts before sending.
+// Size limits for messages. The decoder rejects anything larger, and senders truncate texts.
 
 /** Groups in one report or one welcome. */
 export const LINK_GROUPS_MAX = 1_024
@@ -42,3 +42,6 @@ export const LINK_DELTAS_MAX = 2
 export const LINK_DELTA_BYTES_MAX = 16 * 1024
 /** Largest transferable blob: a 16 MiB bundle plus encoding overhead. */
 export const LINK_BLOB_BYTES_MAX = 17 * 1024 * 1024
+/** Characters in a runner's IDs and names, and in each text of its diagnostics. */
+export const RUNNER_TEXT_LENGTH_MAX = 2_048
+export const DIAGNOSTIC_LENGTH_MAX = 2_000
