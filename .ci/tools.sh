@@ -30,7 +30,8 @@ install_tools() {
 }
 
 install_bench_tools() {
-  install_conda bench consul && install_nats && install_debian chromium etcd-server iproute2 iptables serf
+  install_conda bench consul && install_nats &&
+    install_debian apache2-bin caddy chromium etcd-server gunicorn iproute2 iptables nginx radicale serf wrk
 }
 
 install_release_tools() {

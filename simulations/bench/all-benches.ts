@@ -31,6 +31,7 @@ import { mapBench } from './benches/map.ts'
 import { noiseBench } from './benches/noise.ts'
 import { outagesBench } from './benches/outages.ts'
 import { podDeployBench } from './benches/pod-deploy.ts'
+import { portBench } from './benches/port.ts'
 import { largeProgressBenches, progressBench } from './benches/progress.ts'
 import { readsBench } from './benches/reads.ts'
 import { recoveryBench } from './benches/recovery.ts'
@@ -91,6 +92,7 @@ export const allBenches: readonly Bench[] = [
   rehearsalBench,
   requestCountingBench,
   accessLogBench,
+  portBench,
   requestVerdictsBench,
   stoppedWorkBench,
   worseThanControlBench,

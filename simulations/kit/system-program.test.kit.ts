@@ -7,6 +7,7 @@ const PROGRAMS = {
   age: 'https://age-encryption.org',
   'ansible-playbook': 'https://docs.ansible.com',
   apache2: 'https://httpd.apache.org',
+  caddy: 'https://caddyserver.com/docs/install',
   chromium: 'https://www.chromium.org/getting-involved/download-chromium',
   curl: 'https://curl.se',
   consul: 'https://developer.hashicorp.com/consul/install',
@@ -25,11 +26,13 @@ const PROGRAMS = {
   'php-fpm': 'https://www.php.net/manual/en/install.fpm.php',
   prometheus: 'https://prometheus.io/download',
   promtool: 'https://prometheus.io/download',
+  radicale: 'https://radicale.org',
   'redis-server': 'https://redis.io/downloads',
   serf: 'https://github.com/hashicorp/serf',
   sshd: 'https://www.openssh.com',
   uwsgi_python3: 'https://uwsgi-docs.readthedocs.io',
   vault: 'https://developer.hashicorp.com/vault/install',
+  wrk: 'https://github.com/wg/wrk',
 } as const
 
 export type SystemProgramName = keyof typeof PROGRAMS
