@@ -8,8 +8,9 @@ import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { ChildProgram } from '../../../simulations/kit/child-program.test.kit.ts'
 import { freePort } from '../../../simulations/kit/free-port.test.kit.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
-import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
-import { HELD_MAX, MOVE_AFTER_MS, PortRelay } from './port-relay.ts'
+import { testOnLinux, testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
+import { HELD_MAX, MOVE_AFTER_MS, PortRelay, REDIAL_MS } from './port-relay.ts'
+import { SPARE_PORTS_MIN } from './program-socket.ts'
 import { HOLD_MS, IDLE_MS, type RelayConnection, UNANSWERED_MS } from './relay-connection.ts'
 
 const GET = 'GET / HTTP/1.1\r\nHost: shop\r\n\r\n'
@@ -283,6 +284,23 @@ test('a program with a small backlog gets every held request', async t => {
   t.is(counted.length, clients.length)
 })
 
+test('a busy relay keeps a connection that the program has accepted meanwhile', async t => {
+  const { relay, send, held } = await startRelay(t)
+  let accepted = 0
+  const { address } = await listening(
+    t,
+    http.createServer(echo).on('connection', () => accepted++),
+  )
+  const waiting = send(GET)
+  await pollUntil('it waits', () => held.size === 1)
+  setImmediate(() => {
+    relay.serve(address)
+    process.nextTick(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2 * REDIAL_MS))
+  })
+  await waiting.receives(/200 OK/)
+  t.is(accepted, 1)
+})
+
 test('ambiguous framing gets 400, and a fault ends only its connection', async t => {
   const seen: unknown[] = []
   const { relay, send, faults } = await startRelay(t)
@@ -366,3 +384,30 @@ testWithAddress('a client that is not on loopback never looks local to the progr
   const answer = await send('GET / HTTP/1.0\r\nX-Forwarded-For: 127.0.0.1\r\n\r\n').closed
   t.is(answer.split('\r\n').at(-1), `${outside} for 127.0.0.1, ${outside}`)
 })
+
+const testWithReuse: typeof testOnLinux = process.platform === 'linux' ? testWithAddress : testOnLinux
+
+for (const [protocol, text] of Object.entries({ HTTP: GET, TLS: '\x16\x03\x01' }))
+  testWithReuse(`remote clients of ${protocol} that close first do not use up the local ports`, async t => {
+    const ports = new Set<number | undefined>()
+    const program = createServer({ allowHalfOpen: true }, socket => {
+      ports.add(socket.remotePort)
+      socket.resume().on('end', () => socket.end('HTTP/1.1 204 No Content\r\n\r\n'))
+    })
+    const { relay, send } = await startRelay(t, outside)
+    relay.serve((await listening(t, program)).address)
+    const exchange = async () => {
+      const { socket, closed } = send(text)
+      socket.end()
+      t.regex(await closed, /204/)
+    }
+    for (let round = 0; round < 4 * SPARE_PORTS_MIN; round++) await exchange()
+    t.true(ports.size < 2 * SPARE_PORTS_MIN, `${ports.size} ports`)
+    // Another process may take a spare port.
+    for (const port of ports) {
+      const taker = createServer().on('error', () => undefined)
+      t.teardown(() => void taker.close())
+      await Promise.allSettled([once(taker.listen(port, outside), 'listening')])
+    }
+    await exchange()
+  })

@@ -2,14 +2,14 @@ import { once } from 'node:events'
 import { createServer, type Server, type Socket } from 'node:net'
 import type { CancelTimer, Clock } from '../../../runtime/lib/ports/clock.ts'
 import { pause } from '../pause.ts'
-import type { ProgramAddress } from './program-socket.ts'
+import { type ProgramAddress, SparePorts } from './program-socket.ts'
 import { type ConnectionHost, type OnRequest, RelayConnection } from './relay-connection.ts'
 
 export const HELD_MAX = 10_000
 /** During a drain, a read without an answer moves to the next program after this time. It may be a long poll. */
 export const MOVE_AFTER_MS = 1_000
 /** On loopback a connection opens at once, unless the program's backlog is full. The kernel would retry after 1 s. */
-const REDIAL_MS = 20
+export const REDIAL_MS = 20
 const DIALS_MAX = 16
 const SWEEP_MS = 500
 const DRAIN_POLL_MS = 5
@@ -39,6 +39,7 @@ export class PortRelay implements ConnectionHost {
   readonly onRequest: OnRequest
   readonly onOtherProtocol: () => void
   readonly onFault: (thrown: unknown) => void
+  readonly sparePorts = new SparePorts()
   speaksHttp = false
   isClosing = false
   readonly #server: Server
@@ -139,8 +140,10 @@ export class PortRelay implements ConnectionHost {
   }
 
   #dial(connection: RelayConnection, program: ProgramAddress): void {
-    const redial = (): void => this.#dial(connection, program)
-    this.#dialing.set(connection, this.clock.startTimer(REDIAL_MS, redial))
+    const after = (delayMs: number, fire: () => void): void =>
+      void this.#dialing.set(connection, this.clock.startTimer(delayMs, fire))
+    // The second timer lets a busy event loop notice a connection that has opened meanwhile.
+    after(REDIAL_MS, () => after(1, () => this.#dial(connection, program)))
     connection.dial(program)
   }
 

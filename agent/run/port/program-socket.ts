@@ -8,6 +8,8 @@ export interface ProgramAddress {
 }
 
 const READ_BYTES = { min: 16 * 1024, max: 256 * 1024 }
+/** A spare port waits behind this many others, so that the program has closed its side by then. */
+export const SPARE_PORTS_MIN = 100
 
 /** Removes the prefix with which a dual-stack socket reports an IPv4 address. */
 export function plainAddress(address = ''): string {
@@ -29,6 +31,23 @@ export function outsideSource(dialed: string, { host }: ProgramAddress): string 
   return Object.values(networkInterfaces())
     .flatMap(addresses => addresses ?? [])
     .find(({ address }) => fits(address))?.address
+}
+
+/**
+ * Local ports to connect from again. The side that ends a connection first keeps its port for a minute. With a source
+ * address, the system gives that port to no other connection of the host, but Linux lets a connection ask for it.
+ */
+export class SparePorts {
+  readonly #ports: number[] = []
+
+  addAtClose(socket: Socket): void {
+    const { localPort } = socket
+    if (localPort !== undefined) socket.once('close', () => this.#ports.push(localPort))
+  }
+
+  take(): number | undefined {
+    return this.#ports.length > SPARE_PORTS_MIN ? this.#ports.shift() : undefined
+  }
 }
 
 type Written = (error?: Error | null) => void

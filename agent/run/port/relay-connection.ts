@@ -27,6 +27,7 @@ import {
   plainAddress,
   type ProgramAddress,
   ProgramSocket,
+  type SparePorts,
 } from './program-socket.ts'
 
 export const HOLD_MS = 30_000
@@ -54,6 +55,7 @@ export interface ConnectionHost {
   readonly isClosing: boolean
   /** Set once the program has answered a request of HTTP/1. */
   speaksHttp: boolean
+  readonly sparePorts: SparePorts
   revision(): number
   /** Queues the connection until the relay calls `dial` or `refuse`. */
   hold(connection: RelayConnection): void
@@ -124,9 +126,13 @@ export class RelayConnection {
     program.on('connect', () => this.#guard(this.#send, undefined))
     program.on('drain', () => this.#guard(this.#pump, undefined))
     program.on('close', () => this.#program === program && this.#guard(this.#onProgramGone, undefined))
+    const localPort = isRemote ? this.#host.sparePorts.take() : undefined
     program.on('end', () => program.destroy())
-    program.on('error', () => undefined)
-    program.connect({ ...address, ...(localAddress && { localAddress }) })
+    program.on('error', ({ code }: NodeJS.ErrnoException) => {
+      const isTaken = localPort !== undefined && (code === 'EADDRINUSE' || code === 'EADDRNOTAVAIL')
+      if (isTaken && this.#program === program) this.dial(address)
+    })
+    program.connect({ ...address, ...(localAddress && { localAddress, localPort }) })
   }
 
   /** Answers instead of the program, and ends the connection. */
@@ -244,7 +250,10 @@ export class RelayConnection {
     }
     if (this.#hasInputEnded && this.#input === undefined) {
       if (exchange === undefined) return this.#end()
-      if (exchange.isSent && program?.writableEnded === false) program.end()
+      if (exchange.isSent && program?.writableEnded === false) {
+        if (this.#remoteAddress !== undefined) this.#host.sparePorts.addAtClose(program)
+        program.end()
+      }
     }
     if ((this.#input?.length ?? 0) > BACKLOG_BYTES || program?.writableNeedDrain === true)
       this.#client.pause()
