@@ -7,7 +7,8 @@ export interface ProgramAddress {
   readonly port: number
 }
 
-const READ_BYTES = { min: 16 * 1024, max: 256 * 1024 }
+/** Each connection keeps its buffer. A larger one saves CPU time for large answers, and costs memory. */
+const READ_BYTES = { min: 16 * 1024, max: 64 * 1024 }
 /** A spare port waits behind this many others, so that the program has closed its side by then. */
 export const SPARE_PORTS_MIN = 100
 
