@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { unreadableFile } from '../../../../actors/domain/errors/unreadable-file.ts'
 import { type BackupKeys, decodeBackupStream, isBackupStream, parseKeys } from './backup-stream.ts'
-import { RING_FILE } from '../keys/ring-file.ts'
+import { parseRing, RING_FILE } from '../keys/ring-file.ts'
 import { writeSecret } from '../keys/secret-file.ts'
 import { locationsOf } from './data-locations.ts'
 
@@ -82,7 +82,9 @@ export interface KeysToBackUp {
 export function keysToBackUp(dataDir: string, file: string, names = KEY_FILES): KeysToBackUp {
   const current = keysIn(dataDir, names)
   const isKept = ([name, key]: [string, string]): boolean =>
-    name === RING_FILE ? name in current : current[name] === key
+    name === RING_FILE
+      ? keyIdsOf(key).every(one => keyIdsOf(current[name]).includes(one))
+      : current[name] === key
   if (existsSync(file) && Object.keys(current).length > 0) {
     const earlier = parseKeys(readKeys(file))
     if (earlier === undefined || !Object.entries(earlier).every(isKept))
@@ -101,6 +103,11 @@ export function keysToBackUp(dataDir: string, file: string, names = KEY_FILES): 
       return count
     },
   }
+}
+
+function keyIdsOf(ring: string | undefined): readonly string[] {
+  if (ring === undefined) return []
+  return parseRing(RING_FILE, Buffer.from(ring, 'base64').toString()).map(({ id }) => id)
 }
 
 export function describeSealedWithoutKeys(count: number): string {
