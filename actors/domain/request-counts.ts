@@ -103,6 +103,8 @@ export const countedRequestsShape = wire.struct({
   deferred: wire.flag,
   /** The counts come from an access log, which a change may turn off. */
   fromLog: wire.flag,
+  /** No flag asked for that log, so the program's own counts take precedence. */
+  byDefault: wire.flag,
   /** That log has been unreadable for longer than a rotation takes. */
   unreadable: wire.flag,
   /** Over a tenth of its recent requests have lines that cannot be read. */

@@ -350,6 +350,17 @@ test('the evidence of a restart for a trial has neither the old process nor the 
   t.is(runtime.requests.evidenceFor(2).candidateMs, 5_000)
 })
 
+test("the output that konor run reads by default does not double an SDK's counts", t => {
+  const { runtime, shop, offer, slots } = startNode()
+  const wrapper = { ...process('shop', 'run'), requests: true, wrapper: true } as const
+  runtime.dispatch({ type: 'REGISTERED', registration: wrapper })
+  shop.serve(5)
+  const counts = [{ revision: 1, total: 50, failed: 0 }]
+  runtime.requests.record(wrapper, { counts, fromLog: true, byDefault: true })
+  offer(2)
+  t.is(slots(2, 'baseline'), '0/50')
+})
+
 test('a process is uncounted while its log is unreadable, and the evidence of lost traffic stays', t => {
   const { clock, runtime, shop, offer, slots } = startNode()
   const counting = () => reportOfGroup(runtime.state).programs?.[0]?.requests

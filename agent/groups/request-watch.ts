@@ -128,16 +128,20 @@ export class RequestWatch {
   /** Records an answer, or the last counts of a process that leaves. Only an answer proves liveness. */
   record(
     registration: Registration,
-    { counts, unreachable, deferred, fromLog, unreadable, unreadLines }: CountedRequests,
+    { counts, unreachable, deferred, fromLog, byDefault, unreadable, unreadLines }: CountedRequests,
   ): void {
     const key = instanceKey(registration)
     const [instance, askedMs] = [this.#instances.get(key), this.#askedMs.get(key)]
     if (instance === undefined) return
-    instance.fromLog = fromLog === true
-    instance.hasUnreadLines = unreadLines === true
+    // An SDK under `konor run` counts the requests that the program also logs.
+    const isRedundant =
+      byDefault === true &&
+      this.#instancesOf(instance.process).some(one => !one.isWrapper && one.hasSuccesses)
+    instance.fromLog = fromLog === true && !isRedundant
+    instance.hasUnreadLines = unreadLines === true && !isRedundant
     instance.hasLostSource =
       unreadable === true || (unreachable === true && instance.pollsWithoutCounts >= SOURCE_LOST_POLLS)
-    if (unreachable !== true) for (const count of counts) this.#count(instance, count)
+    if (unreachable !== true && !isRedundant) for (const count of counts) this.#count(instance, count)
     if (askedMs === undefined) return
     this.#askedMs.delete(key)
     instance.unansweredPolls = 0

@@ -92,6 +92,7 @@ export class AccessLog {
       collect: () =>
         enqueue(collect).then(() => ({
           fromLog: true,
+          ...(this.#isQuiet && { byDefault: true as const }),
           ...(log.isUnreadable && { unreadable: true as const }),
           ...(this.hasUnreadLines && { unreadLines: true as const }),
         })),
