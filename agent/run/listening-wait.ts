@@ -32,7 +32,7 @@ export class ListeningWait implements Readiness {
     return this.#expected === 0 || (this.#latest?.listeners().count ?? 0) > 0
   }
 
-  async withdraw(running: RunningCommand): Promise<void> {
+  async withdraw(running: RunningCommand, graceMs: number): Promise<number> {
     const hasHadTime = running.exit === undefined && (this.#poll?.elapsedMs ?? 0) >= this.#waitMs
     const count = running.exit === undefined ? running.listeners().count : 0
     this.#poll?.cancel()
@@ -40,6 +40,7 @@ export class ListeningWait implements Readiness {
     if (!hasHadTime) this.#expected = Math.max(this.#expected, this.#reached, count)
     else if (count > 0 || this.#wasDeaf) this.#expected = count
     this.#wasDeaf = hasHadTime && count === 0
+    return graceMs
   }
 
   follow(started: RunningCommand): void {

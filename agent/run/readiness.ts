@@ -11,8 +11,8 @@ const WAIT_POLL_MS = 100
 export interface Readiness {
   /** Whether the latest start serves, as far as that is known. */
   readonly isReady: boolean
-  /** Called before each stop, also after a crash. Resolves within `limitMs`. `isFinal`: no start follows. */
-  withdraw(running: RunningCommand, limitMs: number, isFinal: boolean): Promise<void>
+  /** Called before each stop, also after a crash. Resolves with the time left for it. `isFinal`: no start follows. */
+  withdraw(running: RunningCommand, graceMs: number, isFinal: boolean): Promise<number>
   /** Called after each start. `environment` is that of the hooks. */
   follow(started: RunningCommand, environment: NodeJS.ProcessEnv): void
   /** Waits until the latest start serves or exits, for a bounded time. Throws if that rejects the change. */
@@ -22,6 +22,7 @@ export interface Readiness {
 export interface Interruption {
   readonly isStopping: () => boolean
   readonly hasQueuedRevision: () => boolean
+  readonly isMitigation: boolean
   /** When the wait must end for an acknowledgement in time, on the monotonic clock. */
   readonly dueMs: number
 }

@@ -22,8 +22,6 @@ const REPLACING_RETRY_MS = 250
 const GRACE_DEFAULT_MS = 10_000
 /** How long a command may take to pass a signal on to its process group. */
 const ECHO_MS = 2_000
-/** Running requests may use this share of the grace period. The rest is left for the stop. */
-const DRAIN_SHARE = 0.8
 /** Time for the acknowledgement to reach the agent before its deadline. */
 const ACKNOWLEDGE_MS = 2_000
 
@@ -77,6 +75,7 @@ export class SupervisedCommand {
   #crashedAfterMs = 0
   /** Holds a crash during a change for which the applier may start the command again. */
   #restorable: { crash?: CommandExit } | undefined
+  #isMitigating = false
   /** When the agent stops waiting for the change in progress. */
   #dueMs = Infinity
   /** The revision that the command last received. */
@@ -202,7 +201,7 @@ export class SupervisedCommand {
     this.#ending.abort()
     this.#signaledMs = Infinity
     const { readiness, clock } = this.#options
-    if (this.#latest !== undefined) await readiness?.withdraw(this.#latest, DRAIN_SHARE * this.#graceMs, true)
+    if (this.#latest !== undefined) await readiness?.withdraw(this.#latest, this.#graceMs, true)
     await this.#latest?.stop({ clock, signal, hasSignal })
   }
 
@@ -226,7 +225,8 @@ export class SupervisedCommand {
   #nextWith({ activation }: Snapshot, act: () => Promise<void>): Promise<void> {
     const { kindOf, oldFault, holdsRequests, leftMs, clock } = this.#options
     return this.#next(async () => {
-      if (kindOf?.(activation) === 'immediate' || holdsRequests === true) this.#restorable = {}
+      this.#isMitigating = kindOf?.(activation) === 'immediate'
+      if (this.#isMitigating || holdsRequests === true) this.#restorable = {}
       const timeLeftMs = leftMs?.() ?? 0
       if (timeLeftMs > 0) this.#dueMs = clock.monotonicMs() + timeLeftMs
       try {
@@ -234,6 +234,7 @@ export class SupervisedCommand {
       } finally {
         const crash = this.#restorable?.crash
         this.#restorable = undefined
+        this.#isMitigating = false
         this.#dueMs = Infinity
         if (crash !== undefined && !this.running) this.#reportExit(crash, oldFault?.step === 'start')
       }
@@ -304,6 +305,7 @@ export class SupervisedCommand {
     await readiness?.wait({
       isStopping: () => this.#ending.signal.aborted,
       hasQueuedRevision,
+      isMitigation: this.#isMitigating,
       dueMs: this.#dueMs - settleMs - ACKNOWLEDGE_MS,
     })
   }
@@ -395,19 +397,16 @@ export class SupervisedCommand {
 
   async #stopWithinGrace(running: RunningCommand): Promise<void> {
     const { command, clock, stopSignal = 'SIGTERM', readiness, warn, onStopped } = this.#options
-    const [graceMs, beganMs] = [this.#graceMs, clock.monotonicMs()]
-    await readiness?.withdraw(running, DRAIN_SHARE * graceMs, false)
-    const drainedMs = this.#options.holdsRequests === true ? clock.monotonicMs() - beganMs : 0
+    const graceMs = this.#graceMs
+    const hasServed = this.#options.holdsRequests !== true || readiness?.isReady === true
+    const leftMs = (await readiness?.withdraw(running, graceMs, false)) ?? graceMs
     this.#signaledMs = Infinity
-    await running.stop({
-      graceMs: Math.max(graceMs - drainedMs, (1 - DRAIN_SHARE) * graceMs),
-      clock,
-      signal: stopSignal,
-    })
+    await running.stop({ graceMs: leftMs, clock, signal: stopSignal })
     this.#signaledMs = -Infinity
-    const killed = running.exceededGrace
-      ? `${command[0]} did not stop within ${graceMs / 1_000} s of ${stopSignal} and was killed with SIGKILL: increase --grace, or use a different --stop-signal`
-      : undefined
+    const killed =
+      running.exceededGrace && hasServed
+        ? `${command[0]} did not stop within ${graceMs / 1_000} s of ${stopSignal} and was killed with SIGKILL: increase --grace, or use a different --stop-signal`
+        : undefined
     if (killed !== undefined) warn(killed)
     onStopped?.(killed)
   }

@@ -1,4 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import * as http from 'node:http'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
@@ -256,7 +257,7 @@ test('a client that only ends its input gets its answer, and one that has left i
   const reading = send(GET)
   reading.socket.end()
   t.regex(await reading.closed, /ok$/)
-  t.deepEqual(counted, ['GET 200'])
+  t.deepEqual(counted, ['POST 0', 'GET 200'])
 })
 
 test('a request waits for 30 seconds, and only 10,000 wait', async t => {
@@ -352,6 +353,27 @@ test('a stop closes the port and idle connections, and lets a running request fi
   running[0]?.end('finished')
   t.regex(await busy.closed, /finished$/)
   await stopped
+})
+
+test('a stop waits until a slow client has taken the end of its answer', async t => {
+  const { relay, port, send, counted } = await startRelay(t)
+  relay.serve((await serving(t, (_, response) => void response.end(`${'a'.repeat(15_000)}end`))).address)
+  let accepted: Socket | undefined
+  const onSocket = (message: unknown) => {
+    if (Object(message).socket.localPort === port) accepted = Object(message).socket
+  }
+  subscribe('net.server.socket', onSocket)
+  t.teardown(() => void unsubscribe('net.server.socket', onSocket))
+  const slow = send('')
+  slow.socket.pause()
+  for (let sent = 1; !accepted?.writableLength; sent++) {
+    slow.socket.write(GET)
+    while (counted.length < sent) await new Promise(setImmediate)
+  }
+  const closed = relay.close()
+  setImmediate(() => slow.socket.resume())
+  t.is((await slow.closed).split('aend').length - 1, counted.length)
+  await closed
 })
 
 test('a connection outlives the idle timeout of the program, and ends after its own', async t => {

@@ -21,37 +21,39 @@ export async function probeProgram(
   asks: boolean,
   clock: Clock,
 ): Promise<ProbeResult | undefined> {
-  for (const host of ['127.0.0.1', '::1'] as const) {
-    const socket = connect({ host, port }).setEncoding('latin1')
-    let result: ProbeResult | undefined
-    const ended = new Promise<void>(resolve => {
-      const address = { host, port }
-      let text = ''
-      socket.once('connect', () => {
-        result = { address, answer: 'silent' }
-        if (!asks) return resolve()
-        socket.write(
-          `OPTIONS / HTTP/1.1\r\nHost: localhost\r\nUser-Agent: konor\r\nConnection: close\r\n\r\n`,
-        )
-      })
-      socket.on('data', (more: string) => {
-        text = (text + more).slice(0, STATUS_PREFIX.length)
-        if (text.length < STATUS_PREFIX.length && STATUS_PREFIX.startsWith(text)) return
-        result = { address, answer: text === STATUS_PREFIX ? 'http' : 'other' }
-        resolve()
-      })
-      socket.once('close', () => {
-        if (result?.answer === 'silent') result = { address, answer: 'closed' }
-        resolve()
-      })
-      socket.on('error', () => undefined)
+  const probeAt = (host: ProgramAddress['host'], asking: boolean) => probe({ host, port }, asking, clock)
+  const result = await probeAt('127.0.0.1', asks)
+  if (result !== undefined || (await probeAt('::1', false)) === undefined) return result
+  // A server for both versions may have just opened. Remote clients need IPv4 on a host without an IPv6 address.
+  return (await probeAt('127.0.0.1', asks)) ?? probeAt('::1', asks)
+}
+
+async function probe(address: ProgramAddress, asks: boolean, clock: Clock): Promise<ProbeResult | undefined> {
+  const socket = connect(address).setEncoding('latin1')
+  let result: ProbeResult | undefined
+  const ended = new Promise<void>(resolve => {
+    let text = ''
+    socket.once('connect', () => {
+      result = { address, answer: 'silent' }
+      if (!asks) return resolve()
+      socket.write(`OPTIONS / HTTP/1.1\r\nHost: localhost\r\nUser-Agent: konor\r\nConnection: close\r\n\r\n`)
     })
-    await pause(clock, PROBE_TIMEOUT_MS, ended)
-    const found = result
-    // A reset in the middle of its answer would make the program log an error.
-    if (found?.answer === 'http') socket.unref().setTimeout(PROBE_TIMEOUT_MS, () => socket.destroy())
-    else socket.destroy()
-    if (found !== undefined) return found
-  }
-  return undefined
+    socket.on('data', (more: string) => {
+      text = (text + more).slice(0, STATUS_PREFIX.length)
+      if (text.length < STATUS_PREFIX.length && STATUS_PREFIX.startsWith(text)) return
+      result = { address, answer: text === STATUS_PREFIX ? 'http' : 'other' }
+      resolve()
+    })
+    socket.once('close', () => {
+      if (result?.answer === 'silent') result = { address, answer: 'closed' }
+      resolve()
+    })
+    socket.on('error', () => undefined)
+  })
+  await pause(clock, PROBE_TIMEOUT_MS, ended)
+  const found = result
+  // A reset in the middle of its answer would make the program log an error.
+  if (found?.answer === 'http') socket.unref().setTimeout(PROBE_TIMEOUT_MS, () => socket.destroy())
+  else socket.destroy()
+  return found
 }

@@ -165,7 +165,8 @@ export class RelayConnection {
     // Only the program can end another protocol cleanly. A request whose client has left delays no stop.
     else return response === undefined || (exchange.isCounted && this.#hasInputEnded)
     if (this.#host.isClosing && this.#exchange === undefined && this.#head.text === '') this.#end()
-    return true
+    // At a stop, the last bytes of an answer must reach the kernel before this process exits.
+    return !this.#host.isClosing || this.#client.destroyed || this.#client.writableLength === 0
   }
 
   /** Applies the time limits. */
@@ -231,7 +232,7 @@ export class RelayConnection {
   /** An unfinished upload is no evidence about the program. A request without an answer is. */
   #onClientGone(): void {
     const exchange = this.#exchange
-    if (exchange?.isSent === true && (exchange.body.isDone || exchange.response?.hasHead === true))
+    if (exchange !== undefined && (!exchange.isSent || exchange.body.isDone || exchange.response?.hasHead))
       this.#count(exchange.response?.status ?? 0)
     this.#end()
   }

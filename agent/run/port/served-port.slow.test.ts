@@ -1,6 +1,8 @@
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { Agent, request } from 'node:http'
 import { connect, createServer } from 'node:net'
+import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { freePort } from '../../../simulations/kit/free-port.test.kit.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
@@ -19,13 +21,14 @@ if (MODE === 'exit') process.exit(0)
 setInterval(() => {}, 1000)
 let probes = 0
 const server = http.createServer(({ url, method }, response) => {
-  if (MODE === 'late-crash') process.exit(3)
+  if (MODE === 'late-crash' || url === '/die') process.exit(3)
   if (url === '/ready') probes++
   if (url === '/slow') return log('slow'), setTimeout(() => response.end(TITLE), 500)
-  const fails = url === '/fail' || MODE === 'unhealthy' || (MODE === 'cold' && probes < 3)
+  const fails = url === '/fail' || MODE === 'unhealthy' || (url === '/ready' && fs.existsSync(OUT + '.down')) || (MODE === 'cold' && probes < 3)
   setTimeout(() => response.writeHead(fails ? 500 : 200).end(TITLE), 20)
 })
-if (MODE !== 'hang') server.listen(OWN_PORT, HOST)`
+if (MODE === 'hang') process.on('SIGTERM', () => {}), log('hanging')
+else setTimeout(() => server.listen(OWN_PORT, HOST), MODE === 'slow' ? 1500 : 0)`
 
 async function startShop(
   t: ExecutionContext,
@@ -42,7 +45,8 @@ async function startShop(
       command: [process.execPath, '-e', SERVER],
       port: `127.0.0.1:${port}`,
       clock: { ...lenientClock, monotonicMs: () => lenientClock.monotonicMs() + skewMs },
-      print: line => printed.push(line),
+      // A busy machine also prints that it waits for the agent.
+      print: line => void (line.startsWith('--port') && printed.push(line)),
       ...options(port),
     })
   }
@@ -102,11 +106,11 @@ for (const [mode, reason] of [
   })
 
 test('a start that never listens is replaced before the waiting requests expire', async t => {
-  const { run, start, acknowledged, post, skip } = await startShop(t)
+  const { run, start, acknowledged, post, skip } = await startShop(t, () => ({ graceMs: 600_000 }))
   void start()
   await acknowledged(1)
   run.groups.activate('g', { title: 'two', mode: 'hang' })
-  await until(() => run.lines().length === 2)
+  await until(() => run.lines().includes('hanging'))
   skip(28_000)
   t.is(await post(), '200 one')
   await acknowledged(2)
@@ -135,6 +139,34 @@ test('a program that already fails --health gets its requests without that probe
   await pollUntil('the port opens', () => (skip(1_000), outcomes(run).length > 0))
   await acknowledged(1)
   t.deepEqual(await change({ title: 'two', mode: 'unhealthy' }, 'immediate'), ['500 one', '500 two'])
+})
+
+test('after a crash, a failing --health only delays the requests', async t => {
+  const { run, start, acknowledged, post, skip } = await startShop(t, port => ({
+    health: `http://localhost:${port}/ready`,
+  }))
+  void start()
+  await acknowledged(1)
+  writeFileSync(join(run.folder, 'out.down'), '')
+  await post('/die')
+  await until(() => run.lines().length === 2)
+  let answer: string | undefined
+  await pollUntil('it is served', async () => {
+    void post().then(text => (answer ??= text.startsWith('200') ? text : undefined))
+    return (skip(1_000), answer)
+  })
+  t.is(answer, '200 one')
+})
+
+test('a slow mitigation stays although a bad revision is queued behind it', async t => {
+  const { run, start, acknowledged, post } = await startShop(t)
+  void start()
+  await acknowledged(1)
+  run.groups.activate('g', { title: 'fix', mode: 'slow' }, { kind: 'immediate' })
+  await until(() => run.lines().length === 2)
+  const bad = run.groups.activate('g', { title: 'typo', mode: 'crash' })
+  await run.groups.until(() => outcomes(run).some(one => one.startsWith(`${bad} rejected`)))
+  t.is(await post(), '200 fix')
 })
 
 test('requests are counted by route, status and duration, without probes', async t => {
@@ -185,12 +217,10 @@ testOnLinux(
   'a program that listens elsewhere gets the corrected flag, and the port stays closed',
   async t => {
     const [own, { port, start, post, printed, skip }] = [await freePort(), await startShop(t)]
-    const failed = t.throwsAsync(start({ OWN_PORT: `${own}` }), { code: 'KONOR_RUN_NOT_READY' })
+    void start({ OWN_PORT: `${own}` })
     await pollUntil('it warns', () => (skip(1_000), printed.length > 0))
     t.regex(printed[0] ?? '', new RegExp(`but on ${own}\\. Use --port 127\\.0\\.0\\.1:${port}:${own}$`))
     t.regex(await post(), /ECONNREFUSED/)
-    skip(120_000)
-    await failed
   },
 )
 

@@ -11,14 +11,16 @@ import { isLoopback, type ProgramAddress } from './program-socket.ts'
 import { HOLD_MS } from './relay-connection.ts'
 import { RelayedRequests } from './relayed-requests.ts'
 
-/** At the first start, the port opens after this time even if `--health` fails. The probe may need that port. */
-const FIRST_HEALTH_MS = 10_000
+/** A program that accepts connections gets its requests after this time, even if it fails `--health`. */
+const HEALTH_PATIENCE_MS = 10_000
 /** A first start that only closes connections for this long speaks another protocol. */
 const CLOSING_MS = 10_000
-/** When a first start that listens only on other ports gets a warning, and when it ends the run. */
-const ELSEWHERE_MS = { warning: 3_000, failure: 120_000 }
+/** A first start that listens only on other ports gets a warning after this time. It may still open its own. */
+const ELSEWHERE_MS = 3_000
 const WARNINGS_MAX = 32
-/** Time for the stop of a start that is not ready. */
+/** Running requests may use this share of the grace period. The rest is left for the stop. */
+const DRAIN_SHARE = 0.8
+/** The grace period of a start that never served, while requests wait. */
 const STOP_MS = 2_000
 
 export interface ServedPortOptions {
@@ -46,9 +48,11 @@ export class ServedPort implements Readiness {
   /** How long the last ready start took. */
   #startMs = 0
   #withdrawnMs = 0
-  /** Whether `--health` can pass while requests are held, and whether the latest start must pass it. */
+  /** Whether `--health` can pass while requests are held, and whether the latest start waits for it. */
   #isHealthDirect: boolean
   #awaitsHealth: boolean
+  /** Set while an ordinary change replaces a program that passed it. Otherwise it only delays the requests. */
+  #mustPassHealth = false
   /** The last probe of the latest start, and since when it has had that answer. */
   #probed: (ProbeResult & { readonly sinceMs: number }) | undefined
   #failure: KonorError | undefined
@@ -70,13 +74,18 @@ export class ServedPort implements Readiness {
     return this.#relay.isServing
   }
 
-  withdraw(running: RunningCommand, limitMs: number, isFinal: boolean): Promise<void> {
+  async withdraw(running: RunningCommand, graceMs: number, isFinal: boolean): Promise<number> {
+    const { clock, monitor } = this.#options
+    const [wasReady, isRunning] = [this.isReady, running.exit === undefined]
     this.#poll?.cancel()
-    if (isFinal) return this.#relay.stop(limitMs)
-    // A probe that fails already cannot tell when the next start is ready.
-    if (this.isReady) this.#awaitsHealth = this.#isHealthDirect && this.#options.monitor?.isFailing === false
-    this.#withdrawnMs = this.#options.clock.monotonicMs()
-    return this.#relay.drain(running.exit === undefined ? limitMs : 0)
+    this.#withdrawnMs = clock.monotonicMs()
+    // A probe that fails already cannot show when the next start is ready.
+    if (wasReady) this.#awaitsHealth = this.#isHealthDirect && monitor?.isFailing === false
+    this.#mustPassHealth = wasReady && isRunning
+    if (isFinal) await this.#relay.stop(DRAIN_SHARE * graceMs)
+    else await this.#relay.drain(isRunning ? DRAIN_SHARE * graceMs : 0)
+    if (!wasReady && isRunning && this.#isOpen) return Math.min(graceMs, STOP_MS)
+    return Math.max(graceMs - (clock.monotonicMs() - this.#withdrawnMs), (1 - DRAIN_SHARE) * graceMs)
   }
 
   follow(started: RunningCommand, environment: NodeJS.ProcessEnv): void {
@@ -97,15 +106,22 @@ export class ServedPort implements Readiness {
   }
 
   /** Throws `KONOR_RUN_NOT_READY`, in time for the last good values to serve the held requests. */
-  async wait({ isStopping, hasQueuedRevision }: Interruption): Promise<void> {
+  async wait({ isStopping, hasQueuedRevision, isMitigation }: Interruption): Promise<void> {
     const { clock, settleMs = 0 } = this.#options
     const poll = this.#poll
     if (poll === undefined) return
+    // A dependency may have failed meanwhile, which must not reject a mitigation.
+    if (isMitigation) this.#mustPassHealth = false
     const usualMs = 2 * this.#startMs
     const lastChanceMs = this.#withdrawnMs + HOLD_MS - usualMs - STOP_MS
-    const isLate = (): boolean =>
-      hasQueuedRevision() || (this.#isOpen && clock.monotonicMs() > lastChanceMs && poll.elapsedMs > settleMs)
-    await poll.wait(() => isStopping() || (poll.elapsedMs > usualMs && isLate()))
+    const isEnough = (): boolean => {
+      // No request waits for a first start. Only other values, which may be a fix, end that wait.
+      if (!this.#isOpen) return hasQueuedRevision() && poll.elapsedMs > Math.max(HOLD_MS, settleMs)
+      const isLate = clock.monotonicMs() > lastChanceMs && poll.elapsedMs > settleMs
+      return poll.elapsedMs > usualMs && (isLate || (hasQueuedRevision() && !isMitigation))
+    }
+    await poll.wait(() => isStopping() || isEnough())
+    this.#mustPassHealth = false
     if (this.#failure !== undefined) throw this.#failure
     if (!this.isReady && this.#latest?.exit === undefined && !isStopping()) throw this.#notReady(poll)
   }
@@ -130,7 +146,9 @@ export class ServedPort implements Readiness {
     if (!this.#awaitsHealth) return address
     const passes = (await monitor?.passes(environment)) === true
     this.#isHealthDirect ||= passes
-    return passes || (!this.#isOpen && poll.elapsedMs - acceptedMs > FIRST_HEALTH_MS) ? address : undefined
+    return passes || (!this.#mustPassHealth && poll.elapsedMs - acceptedMs > HEALTH_PATIENCE_MS)
+      ? address
+      : undefined
   }
 
   async #open(started: RunningCommand): Promise<void> {
@@ -154,14 +172,10 @@ export class ServedPort implements Readiness {
   #diagnoseFirstStart(poll: StartPoll): boolean {
     const { elapsedMs } = poll
     const { answer, sinceMs = 0 } = this.#probed ?? {}
-    const isElsewhere =
-      answer === undefined && elapsedMs > ELSEWHERE_MS.warning && this.#otherPorts().length > 0
-    const isHopeless =
-      answer === 'other' ||
-      (answer === 'closed' && elapsedMs - sinceMs > CLOSING_MS) ||
-      (isElsewhere && elapsedMs > Math.max(ELSEWHERE_MS.failure, this.#options.settleMs ?? 0))
+    const isElsewhere = answer === undefined && elapsedMs > ELSEWHERE_MS && this.#otherPorts().length > 0
+    const isHopeless = answer === 'other' || (answer === 'closed' && elapsedMs - sinceMs > CLOSING_MS)
     if (isHopeless) this.#fail(this.#notReady(poll))
-    else if (isElsewhere || (answer === 'silent' && elapsedMs - sinceMs > FIRST_HEALTH_MS))
+    else if (isElsewhere || (answer === 'silent' && elapsedMs - sinceMs > CLOSING_MS))
       this.#warnOnce(`is still closed: ${this.#obstacle()}`)
     return isHopeless
   }
