@@ -56,6 +56,13 @@ test('the last lines exclude stack frames, colors and blank lines', t => {
   t.regex(lines.text(), /^…x{700,800}$/)
 })
 
+test("the last lines exclude Logback's stack frames, which end with their archive", t => {
+  const lines = new LastLines()
+  const frame = '\tat java.base/java.lang.Integer.parseInt(Integer.java:668) ~[na:na]\n'
+  lines.add(Buffer.from(`Caused by: java.lang.NumberFormatException: "ten"\n${frame.repeat(60)}`))
+  t.is(lines.text(), 'Caused by: java.lang.NumberFormatException: "ten"')
+})
+
 test('the quoted output keeps an error that many other lines follow', t => {
   const lines = new LastLines()
   lines.add(Buffer.from(`[ALERT] maxconn needs an integer\n${'[WARNING] missing timeouts\n'.repeat(20)}`))

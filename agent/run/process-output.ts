@@ -177,7 +177,7 @@ const ERROR_DISTANCE_LINES = 50
 // eslint-disable-next-line no-control-regex
 const ANSI_ESCAPES = /\u001b(?:\[[0-9;?]*[ -/]*[@-~]|\][^\u0007\u001b]*(?:\u0007|\u001b\\)?|[@-_])/g
 /** Stack frames and Node's version footer. The actual error precedes them. */
-const FRAME = /^\s+at .*[)\d]$|^\s+\.\.\. \d+ (?:more|common frames)|^Node\.js v[\d.]+$/
+const FRAME = /^\s+at .*[)\]\d]$|^\s+\.\.\. \d+ (?:more|common frames)|^Node\.js v[\d.]+$/
 
 /** Retains the tail of a process's output. */
 export class LastLines {

@@ -199,7 +199,8 @@ export class ServedPort implements Readiness {
     const [first] = ports
     const absent = `${program} does not listen on 127.0.0.1:${claimed.target}`
     if (first === undefined) return absent
-    if (ports.includes(claimed.target)) return `${absent}, only on another address`
+    if (ports.includes(claimed.target))
+      return `${program} listens on port ${claimed.target}, but a connection to 127.0.0.1 fails`
     if (ports.includes(claimed.port))
       return `${absent}, but on the public port ${claimed.port}. Move it to ${claimed.programPort ?? 'the variable PORT'}`
     return `${absent}, but on ${ports.join(', ')}. Use --port ${portSpecText({ ...claimed, programPort: first })}`
