@@ -26,7 +26,7 @@ function spawnIdleShell(script: string, words: readonly string[], detached: bool
  * our own group. Returns a function that cancels this.
  */
 export function killGroupAtDeath(groupId: number): () => void {
-  const script = 'trap "" TERM INT HUP QUIT USR1 USR2; read -r _; kill -KILL -$1'
+  const script = 'trap "" TERM INT HUP QUIT USR1 USR2 ALRM; read -r _; kill -KILL -$1'
   const child = spawnIdleShell(script, ['konor run: guard of process group', String(groupId)], true)
   return () => void child.kill('SIGKILL')
 }

@@ -8,9 +8,9 @@ export const MARK = 'KONOR_RUN_START'
 
 /**
  * A file descriptor that also carries the mark. nginx and Redis overwrite their environment with a process title, but
- * retain inherited descriptors. The number is above those that shell scripts use.
+ * retain inherited descriptors. Shells and scripts do not use this number: bash passes `<(…)` as 63 and below.
  */
-export const MARK_FD = 63
+export const MARK_FD = 187
 
 /** Wrappers that start a child and wait for it. Signals are meant for the child. */
 const SHELL = /^-?(?:ba|da|a|k|mk|z|fi)?sh$|^busybox$/

@@ -10,7 +10,13 @@ export const FORWARDED_SIGNALS = [
   'SIGUSR1',
   'SIGUSR2',
   'SIGWINCH',
+  'SIGALRM',
+  'SIGTTIN',
+  'SIGTTOU',
 ] as const
+
+/** A terminal suspends a background job with these. Without one, they add and remove gunicorn's workers. */
+const JOB_SIGNALS: ReadonlySet<NodeJS.Signals> = new Set(['SIGTTIN', 'SIGTTOU'])
 
 /**
  * The command is not restarted after these. A JVM dumps its threads on SIGQUIT and keeps running. `docker run` sends
@@ -60,7 +66,9 @@ export function listenForSignals(
   source: SignalSource,
   onSignal: (signal: NodeJS.Signals) => void,
 ): () => void {
-  const listeners = FORWARDED_SIGNALS.map(signal => [signal, () => onSignal(signal)] as const)
+  const listeners = FORWARDED_SIGNALS.filter(
+    signal => !(source.sharesTerminal && JOB_SIGNALS.has(signal)),
+  ).map(signal => [signal, () => onSignal(signal)] as const)
   for (const [signal, listener] of listeners) source.on(signal, listener)
   return () => {
     for (const [signal, listener] of listeners) source.off(signal, listener)

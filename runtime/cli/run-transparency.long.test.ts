@@ -99,6 +99,21 @@ const CASES: Record<string, Case> = {
     },
     expected: /^0 ready\s+SIGHUP\s+SIGUSR1\s+SIGUSR2\s+SIGQUIT\s+SIGWINCH\s+SIGTERM\s+$/,
   },
+  'the signals that add and remove workers': {
+    program: onSignals(['SIGTTIN', 'SIGTTOU'], 'SIGALRM'),
+    places: ['a service', 'PID 1 with the init shell'],
+    async act({ child, signal }) {
+      for (const name of ['SIGTTIN', 'SIGTTOU', 'SIGALRM'] as const)
+        await (signal(name), child.waitForOutput(new RegExp(name)))
+    },
+    expected: /^0 ready\s+SIGTTIN\s+SIGTTOU\s+SIGALRM\s+$/,
+  },
+  "the descriptor of bash's process substitution": {
+    program: "console.log(fs.readFileSync(63, 'utf8'))",
+    places: ['a service'],
+    redirect: '63< <(echo substituted)',
+    expected: /^0 substituted/,
+  },
   'a stop by SIGINT': {
     program: onSignals([], 'SIGINT'),
     places: EVERYWHERE,
@@ -170,7 +185,7 @@ for (const [name, { program, places, act, redirect, expected }] of Object.entrie
       const { start, konor } = await setup(t)
       const resultOf = async (wrapper: readonly string[]) => {
         const line = [...wrapper, process.execPath, '-e', program]
-        const started = start(place, redirect ? ['sh', '-c', `"$@" ${redirect}`, 'sh', ...line] : line)
+        const started = start(place, redirect ? ['bash', '-c', `"$@" ${redirect}`, 'bash', ...line] : line)
         if (act !== undefined) await started.child.waitForOutput(/ready/).then(() => act(started))
         const code = exitCodeOf(await started.child.exited)
         return `${code} ${started.child.stdout}${started.child.stderr}`.replaceAll(

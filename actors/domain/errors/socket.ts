@@ -342,6 +342,6 @@ export const socketErrors = errorTable({
     exit: 7,
     retryable: true,
     title: 'The group has no revision yet',
-    help: 'Apply a configuration to the group, then start the command.',
+    help: "Apply a configuration to the group, then start the command. If the group has one, the agent's log shows why it cannot serve it.",
   },
 })

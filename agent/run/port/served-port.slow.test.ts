@@ -116,7 +116,7 @@ test('a start that never listens is replaced before the waiting requests expire'
   await acknowledged(2)
   t.regex(
     outcomes(run)[1] ?? '',
-    /^2 rejected not ready after \d+ s: .* does not listen on 127\.0\.0\.1:\d+$/,
+    /^2 rejected not ready after \d+ s: .* does not listen on 127\.0\.0\.1:\d+\. .*--settle$/,
   )
 })
 

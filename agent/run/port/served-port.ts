@@ -187,14 +187,15 @@ export class ServedPort implements Readiness {
 
   #notReady({ elapsedMs }: StartPoll): KonorError {
     const seconds = Math.round(elapsedMs / 1_000)
-    return new KonorError('KONOR_RUN_NOT_READY', `not ready after ${seconds} s: ${this.#obstacle()}`)
+    const advice = this.#isOpen ? '. If it only starts slowly, raise --settle' : ''
+    return new KonorError('KONOR_RUN_NOT_READY', `not ready after ${seconds} s: ${this.#obstacle()}${advice}`)
   }
 
   #obstacle(): string {
     const { claimed, program } = this.#options
     if (this.#probed !== undefined && this.#awaitsHealth) return `${program} does not pass --health`
     if (this.#probed !== undefined)
-      return `${program} does not answer HTTP on port ${claimed.target}. Any other protocol needs --health`
+      return `${program} does not answer HTTP on port ${claimed.target}${this.#relay.speaksHttp ? '' : '. Any other protocol needs --health'}`
     const ports = this.#otherPorts()
     const [first] = ports
     const absent = `${program} does not listen on 127.0.0.1:${claimed.target}`

@@ -94,7 +94,10 @@ export function declareRun(program: CliCommand): void {
       '--settle <time>',
       'how long the process must stay up before a change counts as applied (default: 1s)',
     )
-    .option('--grace <time>', 'how long the process has to exit before it is killed (default: 10s)')
+    .option(
+      '--grace <time>',
+      'how long the process has to exit for a restart before it is killed (default: 10s)',
+    )
     .option('--stop-signal <name>', 'signal that stops the process (default: TERM)')
     .option(
       '--once',

@@ -44,7 +44,7 @@ export function declareSeal(program: CliCommand): void {
     .next('konor seal status, then konor seal forget KEY for the old key.')
     .run(async (session, options: WaitOptions) => {
       const { id } = await session.client().post<SealKeyView>(`${ROUTE}/keys`)
-      session.io.note(`key ${id} now encrypts new values: back up the value keys file`)
+      session.io.note(`key ${id} now encrypts new values: back up the value keys file now, with konor backup`)
       await renew(session, options)
     })
 
