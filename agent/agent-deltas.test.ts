@@ -62,7 +62,7 @@ test('an agent builds bundles from deltas, also across a restart and a skipped r
   t.false(await fetches(5, delta(2, 5)), 'the previous bundle is read from its file')
 })
 
-test('an agent replays stored deltas after a crash, and writes files for older agents when it stops', async t => {
+test('an agent replays stored deltas after a crash, and writes files when it stops', async t => {
   const { fetches, delta, restart, fileOf, servedAfterCrash } = await running(t)
   for (const n of [2, 3, 4]) t.false(await fetches(n, delta(n - 1, n)))
   t.false(existsSync(fileOf(4)))

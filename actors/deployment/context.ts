@@ -198,7 +198,7 @@ export interface DeploymentContext {
   readonly state: SealedCopy | null
   /** The node and lease of a newer state that was too large to copy. */
   readonly newerState?: { readonly on: string; readonly lease: number } | null
-  /** An operation used `--adopt`. The state then contains a release name that an older runner would ignore. */
+  /** An operation used `--adopt`. Nothing reads it, but released records must fold to the same state. */
   readonly hasAdopted?: true
   /** Central's copy of the files that runs wrote to the module's directory. */
   readonly kept?: SealedCopy | null

@@ -92,7 +92,7 @@ export function runningRevision(
   fold: number,
 ): Revision | undefined {
   if (active === null || (progress?.revision === active && progress.phase !== 'applied')) return undefined
-  // Older agents report only a process count.
+  // A stored report may have only a process count.
   if (programs === undefined) return processes > 0 ? active : undefined
   const legacyWorks = (one: ProcessReport): boolean => one.state === 'running' && one.unhealthy !== true
   const isUp = programs.every(
@@ -126,7 +126,7 @@ export function outstandingOf({
   if (progress === null || progress.phase === 'rejected' || progress.phase === 'staged') return undefined
   if (progress.phase === 'applied')
     return programs?.some(({ baking }) => baking === true) ? 'uptime' : undefined
-  // Older agents report only a process count.
+  // A stored report may have only a process count.
   const isBehind = programs?.some(
     ({ state, revision }) => state === 'running' && revision !== progress.revision,
   )

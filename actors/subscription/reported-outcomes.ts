@@ -27,7 +27,7 @@ export function outcomesOf(report: GroupReport): readonly ProcessOutcome[] | und
   return mergeOutcomes(report.outcomes ?? translateOlderReport(report))
 }
 
-/** Agents up to release 0.7.0 report only a reason. The fold depends on this translation, so it must not change. */
+/** Stored reports up to release 0.7.0 have only a reason. The fold depends on this translation. Never change it. */
 function translateOlderReport({ active, progress, programs = [] }: GroupReport): readonly ProcessOutcome[] {
   const reason = progress?.reason ?? ''
   const match = (patterns: Patterns, text: string): readonly ProcessOutcome[] =>

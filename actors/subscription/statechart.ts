@@ -35,7 +35,7 @@ export interface SubscriptionContext
   readonly activation: number
   readonly fallback: GroupReport['fallback']
   readonly processes: number
-  /** The status of each process on the node. Older agents do not report it. */
+  /** The status of each process on the node. A stored report may lack it. */
   readonly known?: readonly ProcessReport[] | undefined
   /** The processes that `known` omits because they are idle. */
   readonly idle?: readonly ProcessReport[] | undefined

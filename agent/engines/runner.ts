@@ -70,6 +70,7 @@ export class Runner {
       // It sends a watch again if that is still needed.
       if (active.task.do === 'preview' || active.task.do === 'watch') active.stop.abort()
     }
+    // A central of 0.9.0 withholds tasks from a runner without `flags`, `deliver-templates` and `delivers`.
     const features = [
       'flags',
       'deliver-templates',

@@ -41,7 +41,7 @@ export interface BundleSource {
   obtain(group: string, generation: Generation, localOnly: boolean): Promise<Uint8Array | ObtainFailure>
   /** Garbage-collects unused bundles. */
   collect(isNeeded: (digest: Digest) => boolean): Promise<void>
-  /** Writes every needed bundle to a file, because older agent releases read only files. */
+  /** Writes every needed bundle to a file, so that the next start replays no delta. */
   stop(isNeeded: (digest: Digest) => boolean): Promise<void>
 }
 

@@ -133,7 +133,7 @@ test('the newest signed revision is stored even if nothing else changes', t => {
   desired(2)
   t.deepEqual(driver.disk.proof, proofOf(one, { epoch: 2 }))
   driver.desire({ committed: two })
-  t.deepEqual(driver.disk.proof, proofOf(one, { epoch: 2 }), 'an older central signs nothing')
+  t.deepEqual(driver.disk.proof, proofOf(one, { epoch: 2 }), 'this message has no proof')
 })
 
 const DESIRE = {

@@ -131,7 +131,7 @@ test('an open poll does not shorten the newest slot, and a late answer is spread
   t.is(slots(2, 'recent'), '2/50 2/50 0/50')
 })
 
-test('one poll is open at a time, older clients get none, and only central ends the counting', t => {
+test('one poll is open at a time, clients that do not count get none, and only central ends the counting', t => {
   const { clock, runtime, shop, join, want } = startNode()
   const older = join('older', '1', false)
   runtime.dispatch({ type: 'PEER_COMMITTED', proof: proofOf(generation(2)) })
@@ -307,7 +307,7 @@ test('a node without a baseline inherits one, and is flagged only if its own req
     t.like(one, { requests: 'counted', failingSince: undefined, baseline: undefined })
 })
 
-test('a candidate is flagged only during a soak, and nothing is flagged under an older central', t => {
+test('a candidate is flagged only during a soak, and nothing is flagged unless central asks', t => {
   const { soaking: _, ...settled } = AFTER_COMMIT
   const flags = [AFTER_COMMIT, { ...AFTER_COMMIT, exempt: [3] }, settled, undefined].map(terms => {
     const node = startNode()

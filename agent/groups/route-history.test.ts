@@ -21,11 +21,7 @@ test('a route is a suspect only while it mostly fails on a revision that three s
   t.deepEqual(steps(1, OK, OK, OK, FAILED), [0, 0, 0, 0])
   t.deepEqual(steps(2, REFUSED, FAILED, FAILED, FAILED, FAILED, FAILED), [0, 0, 1, 1, 1, 1])
   t.deepEqual([...steps(1, OK), ...steps(2, OK, OK)], [1, 1, 1])
-  t.like(
-    all(history)[0],
-    { lastSuccess: { revision: 2 }, cleared: { revision: 1 } },
-    'an older central sees each success',
-  )
+  t.like(all(history)[0], { cleared: { revision: 1 } })
   t.deepEqual(steps(2, OK), [0])
   t.like(all(history)[0], { before: { total: 14, failed: 6, refused: 1 }, since: [] })
 })
@@ -94,7 +90,7 @@ test('the success of a candidate that is rolled back does not clear a suspect', 
     history.add({ route: 'mail', ...count }, index + 1, 0)
   history.rollBack(3)
   t.like(history.reports(() => false, 0)[0], {
-    lastSuccess: { revision: 1 },
+    cleared: { revision: 1 },
     since: [{ revision: 2, failed: 1 }],
   })
 })

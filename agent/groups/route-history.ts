@@ -267,12 +267,8 @@ function addBefore(route: Route, count: RequestCount, atMs: number): void {
 
 function reportOf({ name, cleared, before, beforeMs, since }: Route, nowMs: number): Report {
   const ageOf = (atMs: number): number => Math.floor(nowMs - atMs)
-  // An older central expects no success on the revisions after `lastSuccess`.
-  const [stray] = since.filter(one => successesOf(one) > 0).sort((a, b) => b.revision - a.revision)
-  const last = stray ? { revision: stray.revision, atMs: stray.workedMs ?? stray.firstMs } : cleared
   return {
     route: name,
-    ...(last && { lastSuccess: { revision: last.revision, ageMs: ageOf(last.atMs) } }),
     ...(cleared && { cleared: { revision: cleared.revision, ageMs: ageOf(cleared.atMs) } }),
     before: sumOfRequests(before.map(({ count }) => count)),
     ...(beforeMs !== undefined && { beforeAgeMs: ageOf(beforeMs) }),

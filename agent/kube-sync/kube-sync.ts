@@ -147,15 +147,10 @@ class GroupSync {
     return this.#goal?.isApplied === true && this.#goal.snapshot.revision !== this.#committedRevision
   }
 
-  /** An older agent does not report commits, so an applied revision then counts as committed. */
   async readCommit(): Promise<void> {
-    try {
-      this.#committedRevision = (await this.#client?.committedRevision()) ?? this.#committedRevision
-    } catch (thrown) {
-      // After any other error, the client reconnects and the next pass asks again.
-      if (isKonorError(thrown, 'KONOR_SOCKET_OP_UNKNOWN') && this.#goal?.isApplied === true)
-        this.#committedRevision = this.#goal.snapshot.revision
-    }
+    // After an error, the client reconnects and the next pass asks again.
+    const revision = await this.#client?.committedRevision().catch(() => undefined)
+    this.#committedRevision = revision ?? this.#committedRevision
   }
 
   /** Returns false while central's answer is pending. If central cannot answer, an undo counts as a removal. */

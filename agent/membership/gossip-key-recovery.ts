@@ -121,7 +121,7 @@ export class GossipKeyRecovery {
   }
 }
 
-/** A node invited by an older central has no envelopes. It still sends requests, to learn which key the members use. */
+/** A stored invitation may have no envelopes. The node still sends requests, to learn which key the members use. */
 function labelOf(invitation: GossipInvitation | null): Uint8Array {
   const key = invitation?.post?.key
   return key === undefined ? new Uint8Array(KEY_ENVELOPE_LABEL_BYTES) : envelopeLabelOf(key)

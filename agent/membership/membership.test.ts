@@ -63,7 +63,7 @@ async function setup(t: ExecutionContext, bind?: string) {
     begin: async () => {
       membership.start()
       membership.linked(LINK)
-      membership.welcomed({ groups: ['web'], gossip: INVITATION })
+      membership.welcomed({ gossip: INVITATION })
       await pollUntil('the agent joins gossip', () => membership.host)
       await pollUntil('its address is kept', () => store.state.gossip?.address)
     },
@@ -130,7 +130,7 @@ test('an invitation without a key is logged and does not affect the running memb
   await begin()
   membership.invited({ ...INVITATION, keys: [] })
   t.is(warnings[0]?.code, 'KONOR_GOSSIP_KEY_INVALID')
-  membership.welcomed({ groups: ['web'], bundleKeys: [{ group: 'web', key: KEY }] })
+  membership.welcomed({ bundleKeys: [{ group: 'web', key: KEY }] })
   await pollUntil('what came later is kept', () => store.state.bundleKeys.length === 1)
   t.is(store.state.gossip?.invitation.keys.length, 1)
   t.is(network.last.options.keyring.state.keyIds.length, 1)
@@ -161,7 +161,7 @@ test('a node that lost boot counts rejoins with an epoch later than all of them'
   const { membership, network, begin, store } = await setup(t)
   await begin()
   await store.update(state => ({ ...state, boot: 40 }))
-  membership.welcomed({ groups: ['web'], gossip: INVITATION })
+  membership.welcomed({ gossip: INVITATION })
   await pollUntil('a new member replaced it', () => network.hosts.length === 2)
   t.deepEqual(
     network.hosts.map(({ epoch, isClosed, hasLeft }) => ({ epoch, isClosed, hasLeft })),
@@ -180,7 +180,7 @@ test("a node stops gossiping while its copy is served, and the served one overri
   membership.displaced()
   await pollUntil('the member stopped', () => network.last.isClosed)
   t.false(network.last.hasLeft, 'it does not announce a leave for the other agent')
-  membership.welcomed({ groups: ['web'] })
+  membership.welcomed({})
   await pollUntil('the agent rejoins gossip', () => network.hosts.length === 3)
   t.deepEqual(
     network.hosts.map(({ epoch }) => epoch),
@@ -223,7 +223,7 @@ test('a node that finds no member retries until it finds one', async t => {
   await pollUntil('it asked again', () => asked.length === 2)
   network.last.show(2)
   clock.advanceBy(REJOIN_MS)
-  membership.welcomed({ groups: ['web'], bundleKeys: [{ group: 'web', key: KEY }] })
+  membership.welcomed({ bundleKeys: [{ group: 'web', key: KEY }] })
   const tags = groupTagsOf([{ group: 'web', key: KEY }])
   await pollUntil('it applied the later invitation', () => network.last.described.includes(tags))
   t.is(asked.length, 2)
@@ -232,7 +232,7 @@ test('a node that finds no member retries until it finds one', async t => {
 test('an expelled node leaves gracefully and forgets keys and members, and rejoins when invited', async t => {
   const { membership, network, begin, store } = await setup(t)
   await begin()
-  membership.welcomed({ groups: ['web'], bundleKeys: [{ group: 'web', key: KEY }] })
+  membership.welcomed({ bundleKeys: [{ group: 'web', key: KEY }] })
   await pollUntil('the key is kept', () => store.state.bundleKeys.length === 1)
   membership.expelled()
   await pollUntil('the member stopped', () => network.last.isClosed)
@@ -249,9 +249,9 @@ test('keys of groups that the node has left are dropped, even if central sends n
   const { membership, begin, store } = await setup(t)
   await begin()
   const bundleKeys = ['web', 'db'].map(group => ({ group, key: KEY }))
-  membership.welcomed({ groups: ['web', 'db'], bundleKeys })
+  membership.welcomed({ bundleKeys })
   await pollUntil('both are kept', () => store.state.bundleKeys.length === 2)
-  membership.welcomed({ groups: ['db'] })
+  membership.welcomed({ bundleKeys: bundleKeys.slice(1) })
   await pollUntil('one is kept', () => store.state.bundleKeys.length === 1)
   t.is(store.state.bundleKeys[0]?.group, 'db')
 })

@@ -195,11 +195,9 @@ export class Membership {
     this.#reconcile()
   }
 
-  /** An older central sends no keys or invitation. The stored ones then stay valid for the remaining groups. */
-  welcomed({ groups, gossip, bundleKeys }: Pick<Welcome, 'groups' | 'gossip' | 'bundleKeys'>): void {
+  welcomed({ gossip, bundleKeys = [] }: Pick<Welcome, 'gossip' | 'bundleKeys'>): void {
     this.#isServed = true
-    const keys = (bundleKeys ?? this.#wanted.bundleKeys).filter(({ group }) => groups.includes(group))
-    this.#updateWanted({ bundleKeys: keys })
+    this.#updateWanted({ bundleKeys })
     if (gossip !== undefined) this.invited(gossip)
   }
 

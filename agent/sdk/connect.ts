@@ -21,7 +21,7 @@ import {
 import { type GroupFeedOptions, GroupFeed } from './group-feed.ts'
 import { countHttpRequests } from './http-requests.ts'
 import { ignoredPathPattern } from './ignored-requests.ts'
-import type { CountingClient, SecretResolver } from './konor-client.ts'
+import type { KonorClient, SecretResolver } from './konor-client.ts'
 import { MeasurementBuffer } from './measurement-buffer.ts'
 import type { ProgramStatus } from './process-status.ts'
 import type { OpenRequestSource } from './request-counter.ts'
@@ -108,7 +108,7 @@ export interface ConnectInternals {
 }
 
 /** A client that can also disconnect without `bye`, as a crashed process does. */
-export interface SocketClient extends CountingClient {
+export interface SocketClient extends KonorClient {
   /** This instance's place in the staggered restarts for the last change, from 0 to below 1. */
   readonly turn: number
   /** The agent's timeout for the last change, measured from its notification. Undefined before the first change. */
@@ -132,7 +132,7 @@ export interface SocketClient extends CountingClient {
   status(status: ProgramStatus): void
   /** Reports the managed files that another writer changed. */
   drifted(paths: readonly string[]): void
-  /** Asks the agent. Undefined while disconnected. An older agent causes `KONOR_SOCKET_OP_UNKNOWN`. */
+  /** Asks the agent. Undefined while disconnected. */
   committedRevision(): Promise<number | undefined>
   /** Returns the agent's response to `former-keys`, under the same conditions. */
   formerKeys(): Promise<Readonly<Record<string, unknown>> | undefined>
@@ -149,7 +149,7 @@ export interface SocketClient extends CountingClient {
  * Rejects immediately if the agent returns a permanent error, and after the timeout for `KONOR_SOCKET_GROUP_UNKNOWN`.
  * With `require`, it also rejects if the agent is unreachable.
  */
-export async function connect<Config = unknown>(options: ConnectOptions): Promise<CountingClient<Config>> {
+export async function connect<Config = unknown>(options: ConnectOptions): Promise<KonorClient<Config>> {
   const { resolveSecret: resolver, countRequests = true } = options
   const ignoredPaths = ignoredPathPattern(options.ignorePaths)
   const secrets =
@@ -166,7 +166,7 @@ export async function connect<Config = unknown>(options: ConnectOptions): Promis
     onClose: () => unwatchExit(client),
   })
   watchExit(client)
-  return client as unknown as CountingClient<Config>
+  return client as unknown as KonorClient<Config>
 }
 
 /** `connect` with the package-internal options. */

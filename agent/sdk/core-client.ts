@@ -1,10 +1,10 @@
 import type { ClientCore } from './client-core.ts'
-import type { CountingClient } from './konor-client.ts'
+import type { KonorClient } from './konor-client.ts'
 
 type CoreMembers = 'get' | 'onPrepare' | 'onChange' | 'onStale' | 'close' | typeof Symbol.asyncDispose
 
 /** The client members that the socket client and the test client share. */
-export function coreMembers(core: ClientCore, close: () => Promise<void>): Pick<CountingClient, CoreMembers> {
+export function coreMembers(core: ClientCore, close: () => Promise<void>): Pick<KonorClient, CoreMembers> {
   return {
     get: (key, fallback) => core.get(key, fallback),
     onPrepare: listener => core.onPrepare(listener),

@@ -182,19 +182,19 @@ export class GroupFeed {
     if (this.#passiveOutcome !== undefined && !this.#ended) this.acknowledge(this.#passiveOutcome)
   }
 
-  /** Reports the process's status now and after each reconnect. Older agents reject it. */
+  /** Reports the process's status now and after each reconnect. */
   status(status: ProgramStatus): void {
     this.#status = status
     this.sendStatus()
   }
 
-  /** Adds the drifted files to every status. Older agents ignore them. */
+  /** Adds the drifted files to every status. */
   drifted(paths: readonly string[]): void {
     this.#drifted = paths
     this.status(this.#status ?? { state: 'running' })
   }
 
-  /** Adds the reason for being unhealthy to every status, or removes it. Older agents ignore it. */
+  /** Adds the reason for being unhealthy to every status, or removes it. */
   health(unhealthy: string | undefined): void {
     if (unhealthy === this.#unhealthy || this.#ended) return
     this.#unhealthy = unhealthy
@@ -219,7 +219,7 @@ export class GroupFeed {
     return response && Number(response['revision'])
   }
 
-  /** Sends measurements if connected. Older agents do not accept them. */
+  /** Sends measurements if connected. */
   sendMeasurements({ revision, metrics }: MeasuredMeans): void {
     const connection = this.#connection
     const { core, group, warn } = this.#options

@@ -5,7 +5,6 @@ export type { AppliedChange, Change, KeyChange } from './snapshot.ts'
 export { type ConnectOptions, connect } from './connect.ts'
 export type {
   ChangeListener,
-  CountingClient,
   CountOptions,
   Getter,
   KonorClient,
@@ -17,10 +16,4 @@ export type {
   Widened,
 } from './konor-client.ts'
 export type { Snapshot, ValuesOf } from './snapshot.ts'
-export {
-  type FullTestClient,
-  type TestClient,
-  type TestMeasurement,
-  type TestOutcome,
-  createTestClient,
-} from './test-client.ts'
+export { type TestClient, type TestMeasurement, type TestOutcome, createTestClient } from './test-client.ts'

@@ -18,7 +18,7 @@ export type Verdict = void | undefined | Rejection
 export type PrepareListener<Config = unknown> = (change: Change<Config>) => Verdict | Promise<Verdict>
 
 /** Applies a change. The change is acknowledged when the listener returns or resolves, and rejected if it throws. */
-export type ChangeListener<Config = unknown> = (change: Change<Config>) => unknown
+export type ChangeListener<Config = unknown> = (change: AppliedChange<Config>) => unknown
 
 /**
  * Called with true when the values become stale, and with false when they are fresh again. Its errors are reported as
@@ -84,8 +84,11 @@ export interface KonorClient<Config = unknown> extends AsyncDisposable {
    * client sends only a changed result, and sends it again after a reconnect.
    */
   reportHealth(healthy: boolean, reason?: string): void
-  /** Optional, so that a program's own implementation need not have it. See `CountingClient`. */
-  countRequest?(ok: boolean, options?: CountOptions): void
+  /**
+   * Counts one unit of work, such as a queue message, for a policy with `watchRequests`. HTTP requests are counted
+   * automatically. Never throws.
+   */
+  countRequest(ok: boolean, options?: CountOptions): void
   /** Sends `bye` and closes the socket. The last snapshot stays readable. Safe to call more than once. */
   close(): Promise<void>
 }
@@ -98,15 +101,4 @@ export interface CountOptions {
   readonly route?: string
   /** How long the work took, for `onSlow`. Ignored for a failure, with `route`, and if it is negative or not finite. */
   readonly durationMs?: number
-}
-
-/** The client that `connect` and `createTestClient` return. */
-export interface CountingClient<Config = unknown> extends KonorClient<Config> {
-  /** As in `KonorClient`. The listener can also call `requireRestart` on its change. */
-  onChange(listener: (change: AppliedChange<Config>) => unknown): () => void
-  /**
-   * Counts one unit of work, such as a queue message, for a policy with `watchRequests`. HTTP requests are counted
-   * automatically. Never throws.
-   */
-  countRequest(ok: boolean, options?: CountOptions): void
 }

@@ -21,7 +21,7 @@ export interface Snapshot<Config = unknown> {
   readonly stale: boolean
   /** When it became stale, in milliseconds since the Unix epoch. Absent while fresh and before the first revision. */
   readonly staleSinceMs?: number
-  /** The keys whose values were sealed, if there are any. Agents of version 0.3.0 or older do not report them. */
+  /** The keys whose values were sealed, if there are any. */
   readonly sealed?: readonly string[]
   /** The entries by key, deeply frozen. The first access after a change takes time in proportion to their number. */
   readonly values: ValuesOf<Config>

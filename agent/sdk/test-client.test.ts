@@ -1,5 +1,4 @@
 import test from 'ava'
-import type { KonorClient } from './konor-client.ts'
 import type { Change } from './snapshot.ts'
 import { createTestClient } from './test-client.ts'
 
@@ -126,13 +125,4 @@ test('the test client records the last reported health', t => {
   t.is(konor.unhealthy, 'no database')
   konor.reportHealth(true)
   t.is(konor.unhealthy, undefined)
-})
-
-test('a program may implement KonorClient without countRequest', t => {
-  const konor = createTestClient()
-  const own: Omit<KonorClient, 'countRequest'> = konor
-  const client: KonorClient = own
-  client.countRequest?.(false)
-  konor.countRequest(true)
-  t.deepEqual(konor.requests, { total: 2, failed: 1 })
 })

@@ -3,7 +3,7 @@ import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { ClientCore, type ProcessOutcome } from './client-core.ts'
 import { coreMembers, unhealthyReason, warnOfReport, warnOfType } from './core-client.ts'
-import type { CountingClient, KonorClient } from './konor-client.ts'
+import type { KonorClient } from './konor-client.ts'
 import { whyInvalidMeasurement } from './measurement-buffer.ts'
 import type { Snapshot, ValuesOf } from './snapshot.ts'
 
@@ -22,7 +22,7 @@ export interface TestMeasurement {
   readonly value: number
 }
 
-/** Programs implement this type in their own fakes, so new members belong in `FullTestClient`. */
+/** The client that `createTestClient` returns. */
 export interface TestClient<Config = unknown> extends KonorClient<Config> {
   /** Runs the prepare listeners. If they accept, it replaces all values and runs the change listeners. */
   push(values: ValuesOf<Config>): Promise<TestOutcome>
@@ -36,11 +36,6 @@ export interface TestClient<Config = unknown> extends KonorClient<Config> {
   readonly unhealthy: string | undefined
   /** Marks the snapshot as stale or fresh, as an outage of central and its recovery would. */
   setStale(stale: boolean): void
-}
-
-/** The client that `createTestClient` returns. */
-export interface FullTestClient<Config = unknown>
-  extends CountingClient<Config>, Omit<TestClient<Config>, keyof KonorClient> {
   /** The number of `countRequest` calls, and how many of them reported a failure. */
   readonly requests: { readonly total: number; readonly failed: number }
   /** The same for the calls with a `route`, by that name. */
@@ -53,9 +48,9 @@ export interface FullTestClient<Config = unknown>
  * Creates a client without an agent, for unit tests. Like the real client, it swaps the snapshot before listeners run,
  * delivers one change at a time, and copies the values. `push` simulates a rollout.
  */
-export function createTestClient(initialValues?: ValuesOf<unknown>): FullTestClient
-export function createTestClient<Config>(initialValues?: ValuesOf<Config>): FullTestClient<Config>
-export function createTestClient(initialValues: ValuesOf<unknown> = {}): FullTestClient {
+export function createTestClient(initialValues?: ValuesOf<unknown>): TestClient
+export function createTestClient<Config>(initialValues?: ValuesOf<Config>): TestClient<Config>
+export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestClient {
   const awaited = new Map<string, (outcome: TestOutcome) => void>()
   const core = new ClientCore({
     group: GROUP,

@@ -196,9 +196,8 @@ async function untilSettled(
   return { group, rolled }
 }
 
-/** Describes each change that waits for its rollout. An older central reports only `waiting`. */
-function waitLines({ name, statuses, waiting }: GroupView): readonly string[] {
-  if (statuses === undefined) return waiting === undefined ? [] : [`job ${waiting.job} is ${waiting.reason}`]
+/** Describes each change that waits for its rollout. */
+function waitLines({ name, statuses = [] }: GroupView): readonly string[] {
   return statuses.filter(({ subject }) => subject === 'pending').map(status => waitText(name, status))
 }
 

@@ -122,7 +122,6 @@ export async function withOffers(
   const { withModules } = await import('../platform/sources/disk/offer-modules.ts')
   const packed = read.map(source => (OFFER.test(source.text) ? withModules(source) : { source, folders: [] }))
   const folders = packed.flatMap(one => one.folders)
-  // Release 0.3.0 accepted such paths, so they are not an error.
   for (const { source, folders: own } of packed)
     for (const path of own.filter(one => reachesOutOfRepository(source.file, one)))
       note(

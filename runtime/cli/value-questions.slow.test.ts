@@ -182,16 +182,13 @@ test("answers about values reveal nothing of another team's layers", async t => 
     t.is((await other('POST', 'requests/preview', edit)).status, 403)
 })
 
-test('get values falls back to the committed values for an older central or an idle node', async t => {
+test('get values falls back to the committed values for an idle node', async t => {
   const item = { key: 'pool', value: 10, from: '/shop' }
   const server = createServer(({ url = '' }, response) => {
-    const [status, body] = url.includes('/effective?node=n1')
-      ? [200, { revision: 1, entries: { pool: 10 }, from: { pool: '/shop' } }]
-      : url.includes('/idle/values')
-        ? [200, { group: 'idle', revision: null, committed: 1, items: [], overrides: [] }]
-        : [404, { status: 404, code: 'KONOR_API_NOT_FOUND', title: 'Not found', detail: 'route not found' }]
-    const type = status === 200 ? 'application/json' : 'application/problem+json'
-    response.writeHead(status, { 'content-type': type }).end(JSON.stringify(body))
+    const body = url.includes('/effective?node=n1')
+      ? { revision: 1, entries: { pool: 10 }, from: { pool: '/shop' } }
+      : { group: 'idle', revision: null, committed: 1, items: [], overrides: [] }
+    response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(body))
   })
   await new Promise<void>(resolve => void server.listen(0, '127.0.0.1', resolve))
   t.teardown(() => void server.close())
@@ -199,13 +196,11 @@ test('get values falls back to the committed values for an older central or an i
     KONOR_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     KONOR_API_KEY: 'key',
   }
-  for (const group of ['idle', 'old']) {
-    const { out, err } = await runKonor(tempDir(t), ['get', 'values', group, '--node', 'n1', '-o', 'json'], {
-      env,
-    })
-    t.regex(err, /showing the committed values/)
-    t.like(JSON.parse(out), { items: [item] })
-  }
+  const { out, err } = await runKonor(tempDir(t), ['get', 'values', 'idle', '--node', 'n1', '-o', 'json'], {
+    env,
+  })
+  t.regex(err, /showing the committed values/)
+  t.like(JSON.parse(out), { items: [item] })
 })
 
 test('a request to change layers has a preview, and its job has a diff', async t => {

@@ -1,6 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { KonorError } from '../../actors/domain/errors/konor-error.ts'
-import { konorWithServer, manifests, serveApi } from '../../simulations/kit/central.test.kit.ts'
+import { konorWithServer, manifests } from '../../simulations/kit/central.test.kit.ts'
 
 async function startShop(t: ExecutionContext) {
   const central = await konorWithServer(t)
@@ -52,17 +51,9 @@ test('a kept edit succeeds, and is named', async t => {
   t.regex(err, /limit/)
 })
 
-test('an unknown job and a central without the route are errors', async t => {
-  const { control, rootKey, merge, wait, konor } = await startShop(t)
+test('an unknown job is an error', async t => {
+  const { wait } = await startShop(t)
   const unknown = await wait('nothing')
   t.is(unknown.code, 3)
   t.regex(unknown.err, /job nothing not found/)
-  const jobSubmission = (): never => {
-    throw new KonorError('KONOR_API_NOT_FOUND', 'route not found')
-  }
-  const { url } = await serveApi(t, { rootKey, control: { ...control, jobSubmission } })
-  const id = await merge(1, 'Code')
-  const old = await konor(['wait', `job/${id}`, '--for=committed'], { env: { KONOR_URL: url } })
-  t.is(old.code, 3, old.err)
-  t.regex(old.err, /this central does not support --for=committed/)
 })

@@ -1,7 +1,6 @@
 // Implements `konor wait job/ID --for=committed`.
 
-import { KonorError } from '../../actors/domain/errors/konor-error.ts'
-import { RemoteError, unlessMissing } from '../client/remote-error.ts'
+import { unlessMissing } from '../client/remote-error.ts'
 import { hasEnded } from '../core/contract/job-end.ts'
 import type { SubmissionView } from '../core/contract/submission-views.ts'
 import type { JobView } from '../core/contract/views.ts'
@@ -26,7 +25,7 @@ export async function waitForSubmission(
   let open: readonly string[] = []
   let hasReportedHidden = false
   const check = async () => {
-    const submission = await client.get<SubmissionView>(`${jobRoute(id)}/submission`).catch(explainOldCentral)
+    const submission = await client.get<SubmissionView>(`${jobRoute(id)}/submission`)
     const { job, state, waitsFor } = submission
     const awaited = waitsFor.toSorted().slice(0, JOBS_MAX)
     // A job that has just ended is read once more, for its last step.
@@ -50,11 +49,4 @@ export async function waitForSubmission(
   const { kept, stopped, lagging } = submission
   for (const { text } of verdict === 'holds' ? [...kept, ...lagging] : stopped) io.note(singleLine(text))
   return { verdict, details: { kept, stopped, lagging } }
-}
-
-function explainOldCentral(error: unknown): never {
-  if (!(error instanceof RemoteError) || error.problem.code !== 'KONOR_API_NOT_FOUND') throw error
-  throw new KonorError('KONOR_API_NOT_FOUND', 'this central does not support --for=committed for a job', {
-    help: 'Upgrade central, or use --for=succeeded, which covers only the changes of the job itself.',
-  })
 }

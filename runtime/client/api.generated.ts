@@ -3609,12 +3609,6 @@ export interface GetAdminAuditNamespaceAnswer {
   readonly next: string | null
 }
 
-/** The job of an apply. It has no diff. Use `'dryRun' in result` to find a preview. */
-export interface AppliedJob extends Job {
-  // oxlint-disable-next-line typescript/no-explicit-any
-  readonly diff?: any
-}
-
 export interface GetHealthParameters {
   /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
@@ -5656,7 +5650,7 @@ export interface Operations {
   /** `POST /api/v1/apply`: Apply manifests atomically. With `dryRun`, only report the result */
   postApply(parameters: PostApplyParameters & { readonly dryRun?: false | undefined }, options?: WriteOptions): Promise<Job>
   /** `POST /api/v1/apply`: Apply manifests atomically. With `dryRun`, only report the result */
-  postApply(parameters: PostApplyParameters, options?: WriteOptions): Promise<AppliedJob | PostApplyAnswer>
+  postApply(parameters: PostApplyParameters, options?: WriteOptions): Promise<Job | PostApplyAnswer>
   /** `GET /api/v1/fleet/diff`: Preview a takeover: compare the revisions on the nodes with restored or copied data */
   getFleetDiff(parameters?: GetFleetDiffParameters, options?: CallOptions): Promise<GetFleetDiffAnswer>
   /** `POST /api/v1/policies/check`: Check policies, and return the shortest counterexample for a violated guarantee */

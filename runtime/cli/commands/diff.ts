@@ -50,7 +50,6 @@ export function declareDiff(program: CliCommand): void {
         { ...options, request: true },
         fetchDiff(session.client(body), body, query),
       )
-      if (diff === undefined) throw obstacle
       const names = [
         ...diff.sets.map(({ path }) => `configset${path}`),
         ...(diff.documents ?? []).map(({ address }) => address),

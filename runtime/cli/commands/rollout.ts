@@ -128,10 +128,6 @@ function declareAction(rollout: CliCommand, action: RolloutAction, summary: stri
       const job = options.ignoreRequests
         ? await client.write<JobView>('POST', route, { query: { ignoreRequests: true } })
         : await client.post<JobView>(route, body)
-      if (options.ignoreRequests && job.ignoreRequests !== true)
-        session.io.note(
-          'warning: central is too old for --ignore-requests, so requests still judge this retry',
-        )
       if (warning !== undefined) session.io.note(warning)
       // An abort is expected to make its job fail.
       const acceptedOutcome = action === 'abort' ? 'any-end' : 'success'

@@ -45,9 +45,7 @@ export function joinStatusOf(log: string, hasEnded: boolean): JoinStatus {
   const lines = log.split('\n').filter(line => line !== '')
   const records = lines.map(recordOf)
   const refusal = records.findLast(
-    // Agents before 0.3.0 log the second message.
-    ({ msg, about }) =>
-      (msg === 'central rejected this agent' || msg === 'central refused') && about !== undefined,
+    ({ msg, about }) => msg === 'central rejected this agent' && about !== undefined,
   )
   const isRedeemed = records.some(({ tokenId }) => tokenId !== undefined && tokenId === refusal?.about)
   if (refusal !== undefined && !isRedeemed)

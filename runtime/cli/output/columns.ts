@@ -204,7 +204,7 @@ export function jobTitle(job: JobView): string {
   return job.summary === 'no changes' ? `no changes: ${title}` : title
 }
 
-/** An older central returns no summary. Neither does the response to a write. */
+/** The response to a write has no summary. */
 function changeText({ summary, kind, groups, deployments = [] }: JobView): string {
   if (summary !== undefined) return summary
   const [first = '', ...others] = [

@@ -29,13 +29,6 @@ interface Document {
 const JSON_TYPE = 'application/json'
 const EVENT_STREAM = 'text/event-stream'
 
-/** Programs for 0.3.0 find a preview with `'diff' in result`, and those for 0.4.0 may read `diff` of either result. */
-const APPLIED_JOB = `/** The job of an apply. It has no diff. Use \`'dryRun' in result\` to find a preview. */
-export interface AppliedJob extends Job {
-  // oxlint-disable-next-line typescript/no-explicit-any
-  readonly diff?: any
-}`
-
 /** The JSON Schema keywords that determine a value's type. Central checks bounds and patterns. */
 interface TypeSchema {
   readonly $ref?: string
@@ -75,7 +68,6 @@ export function renderClient(openApi: string): string {
     '// Generated from docs/reference/openapi.json by `npm run generate`. Change the routes, not this file.',
     "import type { CallOptions, Route, VersionedWriteOptions, WriteOptions } from './route.ts'",
     ...Object.entries(components.schemas).map(([name, schema]) => declaration(name, schema)),
-    APPLIED_JOB,
     ...operations.map(one => `export interface ${parametersName(one)} ${renderMembers(parametersOf(one))}`),
     `export interface Operations ${block(calls.flatMap(signatures))}`,
     `export interface Lists ${block(operations.flatMap(one => listEntry(one, components.schemas)))}`,
@@ -132,7 +124,7 @@ function signatures(operation: Operation): string[] {
   const isApply = operationId === 'postApply'
   // Only an apply with `request` can return a change request.
   const usual = isApply ? answers.filter(one => !one.endsWith('Request')) : answers
-  const general = signature('', union(usual.map(one => (isApply && one === 'Job' ? 'AppliedJob' : one))))
+  const general = signature('', union(usual))
   if (!has(operation, 'dryRun') || !answers.includes('Job')) return [general]
   return [
     ...(isApply ? [signature(' & { readonly request: boolean }', union(answers))] : []),

@@ -6,7 +6,6 @@ import { printableList, type Printable } from '../output/print.ts'
 import { description, NEWEST, type Section } from './describe-view.ts'
 import type { Client } from '../client/client.ts'
 import { type ResourceType, defineResourceType } from './resource-type.ts'
-import { unlessMissing } from '../../client/remote-error.ts'
 import { layerText, overriddenText, processesText } from '../../core/contract/value-text.ts'
 
 interface Head {
@@ -46,12 +45,11 @@ export const configSets: ResourceType = {
     const { items: history } = await client.get<{ items: HistoryView[] }>(historyRoute(path), {
       limit: NEWEST,
     })
-    // An older central lacks this route.
-    const usedBy = await unlessMissing(client.list<UsageView>(`/api/v1/usage${head.path}`))
+    const usedBy = await client.list<UsageView>(`/api/v1/usage${head.path}`)
     return description(`configset${head.path}`, { ...head, items, usedBy, history }, [
       { title: '', content: [{ ...head, keys: items.length }], columns: headColumns },
       { title: 'Entries', content: items, redacted: redactedEntries(items), columns: entryColumns },
-      ...(usedBy === undefined ? [] : [usageSection(usedBy)]),
+      usageSection(usedBy),
       { title: 'History', content: history, columns: historyColumns },
     ])
   },

@@ -70,7 +70,6 @@ async function valuesOf(client: Client, group: string, node: string | undefined)
     view = await client.get<ValuesView>(`${route}/values`, { node })
   } catch (error) {
     const code = error instanceof RemoteError && error.problem.code
-    if (code === 'KONOR_API_NOT_FOUND') return committed('this central is too old to explain values')
     if (code === 'KONOR_ENGINE_COMPACTED') return committed('the running revision is no longer retained')
     throw error
   }

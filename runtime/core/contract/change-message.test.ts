@@ -1,7 +1,7 @@
 import test from 'ava'
 import { joinedMessage, messageHeaders } from './change-message.ts'
 
-test('a message sends its first line in the header that older centrals read', t => {
+test('a message sends its first line in its own header', t => {
   t.deepEqual(messageHeaders('one line\n'), { 'konor-message': 'one%20line' })
   t.deepEqual(messageHeaders('a\r\n\r\n\tb'), { 'konor-message': 'a', 'konor-message-body': '%0A%09b' })
   t.is(joinedMessage('a', '\n\tb'), 'a\n\n\tb')

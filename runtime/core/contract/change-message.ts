@@ -1,4 +1,4 @@
-// A change message travels in two headers. An older central knows only the first, and records the first line.
+// A change message travels in two headers: one for its first line, and one for the others.
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 
 /** Maximum characters in the first line. */

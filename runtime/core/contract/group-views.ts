@@ -304,7 +304,7 @@ export const groupNodeSchema = object(
     activation: integer,
     stale: boolean,
     processes: array(processSchema),
-    /** Whether the processes that read the group run on the node. Older agents count them without naming them. */
+    /** Whether the processes that read the group run on the node. */
     programs: oneOf('running', 'missing', 'none'),
     since: time,
   },

@@ -54,7 +54,7 @@ export const GROUP_CODES = {
   },
   'refusals-ignored': { warn: '`onRefusals` is not `rollback`.' },
   'routes-ignored': { warn: '`onBrokenRoute` is not `rollback`.' },
-  'no-routes': { warn: 'A service counts requests but no routes, as an SDK before 0.7.0 does.' },
+  'no-routes': { warn: 'A service counts requests but no routes.' },
   'no-durations': { note: 'A service counts requests without their durations, so `onSlow` cannot judge it.' },
   'unclean-exit': {
     warn: 'A service has only ever ended without closing its connection, on at least half of its nodes. Its deploys count as crashes.',

@@ -38,9 +38,7 @@ export function historyField({ view, position }: PositionedState): { readonly hi
   return claim === undefined ? {} : { history: { timeline: position.timeline, claim, seq: position.seq } }
 }
 
-/**
- * Returns whether this journal contains everything that an agent has received. An older agent reports only its epoch.
- */
+/** Returns whether this journal contains everything that an agent has received. */
 export function containsAgentHistory(
   { view, position }: Omit<PositionedState, 'registry'>,
   hello: AgentHello,

@@ -1,5 +1,5 @@
 // The only parser of stored and reported reasons. Each pattern is anchored at the start, and ends before any text that
-// a process wrote. Journals and older agents keep their wording, so add patterns and never remove one.
+// a process wrote. Journals keep their wording, so add patterns and never remove one.
 
 import type { ProcessReport } from '../../../actors/domain/report.ts'
 import { type Cause, type NodeCause, type RejectionCode, STORED_CODES } from '../contract/cause.ts'

@@ -36,13 +36,9 @@ var groupKind = kind{
 	look:  lookAtGroup,
 	write: func(ctx context.Context, c *cluster, wanted record, _ *sight) (*api.Job, error) {
 		spec := wanted.said(map[string]string{
-			"sets": "sets", "policy": "policy", "absentAfter": "absent_after",
+			"sets": "sets", "policy": "policy", "absentAfter": "absent_after", "merge": "merge",
 			"processes": "processes", "nodes": "nodes", "nodesOf": "nodes_of", "overrides": "overrides",
 		})
-		// An older central rejects the field, so the default is omitted.
-		if merge := wanted.text("merge"); merge != "replace" {
-			spec["merge"] = merge
-		}
 		if risks := wanted.list("accept_risks"); len(risks) > 0 {
 			spec["acceptRisks"] = risks
 		}

@@ -26,7 +26,6 @@ export function describeSymptoms(
   const symptoms = nodes.flatMap(one => one.symptoms)
   const names = commonestFirst(symptoms, ({ process }) => process).map(({ process }) => visibleText(process))
   const rates = ratesOf(symptoms)
-  // A rate also describes the flags of older agents.
   const others = symptoms.filter(({ is }) => is !== 'flagged' || rates.length === 0)
   const kinds = [...rates, ...new Set(others.map(({ is }) => SYMPTOM_TEXTS[is]))].sort().join(' or ')
   const failing = nodes.filter(one => one.symptoms.length > 0).length

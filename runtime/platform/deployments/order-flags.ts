@@ -13,7 +13,7 @@ import { isMap } from '../../../actors/domain/is-map.ts'
 import type { OrderOptions } from '../../core/contract/writes.ts'
 import type { Blob } from '../../journal/journal.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
-import { type RunnerFeature, STATE_LENGTH_MAX } from '../../network/links/runner-protocol.ts'
+import { STATE_LENGTH_MAX } from '../../network/links/runner-protocol.ts'
 import { openPart, sealPart } from '../../lib/sealing/engine-state.ts'
 import { stateScope } from '../../lib/sealing/seals.ts'
 import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
@@ -140,18 +140,4 @@ export function notPossible(message: string): KonorError {
 
 function invalid(message: string): KonorError {
   return new KonorError('KONOR_ENGINE_INVALID', message, { help: 'Nothing was changed.' })
-}
-
-/** Returns the runner features that an operation requires. An older runner would silently ignore those parts. */
-export function featuresFor(
-  { flags, options, state }: DeploymentOperation,
-  stack: DeploymentContext | undefined,
-): readonly RunnerFeature[] {
-  const isNew = Boolean(flags ?? state ?? stack?.hasAdopted ?? stack?.kept)
-  const hasTemplates = (options?.deliver?.branch ?? options?.deliver?.message) !== undefined
-  return [
-    ...(isNew ? ['flags' as const] : []),
-    ...(hasTemplates ? ['deliver-templates' as const] : []),
-    ...(options?.binary ? [options.binary] : []),
-  ]
 }

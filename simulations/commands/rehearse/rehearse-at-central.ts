@@ -26,9 +26,7 @@ export async function rehearseAtCentral(
   const { seeds, faults, strikes, rejectShare, slowP99Ms, limits } = options
   const [seed = 1] = seeds
   const manifests = await readManifests(files)
-  // An older central rejects this field even if it is empty.
-  const injected = strikes.length === 0 ? {} : { strikes }
-  const wanted = { manifests, seeds: seeds.length, seed, faults, ...injected, rejectShare, slowP99Ms, limits }
+  const wanted = { manifests, seeds: seeds.length, seed, faults, strikes, rejectShare, slowP99Ms, limits }
   const started = await client.write<RehearsalView>('POST', '/api/v1/rehearsals', { body: jsonBody(wanted) })
   const path = `/api/v1/rehearsals/${started.id}`
   const timeout = AbortSignal.timeout(timeoutMs)

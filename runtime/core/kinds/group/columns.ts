@@ -120,7 +120,6 @@ function progressText(node: GroupNodeView): string | undefined {
   return `${phase} revision ${revision}${reason === undefined ? '' : `: ${reason}`}`
 }
 
-/** Older centrals list no processes. */
 function hasWaiting(processes: readonly ProcessView[] = []): boolean {
   return processes.some(isWaitingToStart)
 }

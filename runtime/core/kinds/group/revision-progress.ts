@@ -22,9 +22,7 @@ export function revisionProgressOf({
   rollout,
 }: Pick<GroupView, 'counts' | 'rollout'>): RevisionProgress {
   const counted = countedNodes(counts)
-  // Older centrals do not report separate counts for agents and processes.
-  const reported: Partial<Record<string, number>> = rollout?.counts ?? counts
-  const { applied = 0, has = applied, programs = counted } = reported
+  const { applied, has, programs } = rollout?.counts ?? counts
   if (programs > 0) return { done: applied, of: programs, words: 'applied' }
   return { done: has, of: counted, words: 'delivered' }
 }

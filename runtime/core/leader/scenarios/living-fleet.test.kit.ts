@@ -22,9 +22,9 @@ export class Host {
   /** The processes that reject every further revision. */
   readonly rejecting = new Set<string>()
   isOnline = true
-  /** An agent of 0.7.0 falls back for a crash loop even if its node is excused. */
+  /** The agent falls back for a crash loop even if its node is excused. */
   ignoresExcuse = false
-  /** The writes that the agent is `holding` never fail, and an older agent does not report them. */
+  /** The writes that the agent is `holding` never fail, and it does not report them. */
   hasHungDisk = false
   /** The processes that do not answer. */
   readonly silent = new Set<string>()

@@ -6,7 +6,7 @@ import { watchRollouts } from '../../../monitoring/health/watch-rollouts.ts'
 import { runAtOnce } from '../../kernel/slices.ts'
 import { createReads } from '../../../server/central/reads/create-reads.ts'
 import { readsOf, writesOf } from '../../../server/central/writes/writes.test.kit.ts'
-import { ADMIN, NODE, SYSTEM, TestCore } from '../core.test.kit.ts'
+import { ADMIN, SYSTEM, TestCore } from '../core.test.kit.ts'
 import { type Host, LivingFleet } from './living-fleet.test.kit.ts'
 import { gradualWith, MINUTE_MS } from './lost-nodes.test.kit.ts'
 
@@ -128,17 +128,6 @@ for (const phase of ['prepare', 'applied'] as const)
     await fleet.sync()
     t.is(fleet.outcome, 'rolled-back')
   })
-
-test('an older agent that keeps staging is silent only after the time for a validation', async t => {
-  const { fleet, core, host } = await start(t, 3)
-  cutOff(host)
-  await fleet.write('/living', URGENT)
-  const progress = { revision: fleet.revision, phase: 'staging' }
-  const groups = [{ ...host.agent.report, group: 'living', progress }]
-  await core.submit(NODE, 'report', { node: host.name, seq: 1_000, groups })
-  t.is(await fleet.finish(40_000), 'pending')
-  t.is(await fleet.finish(MINUTE_MS), 'committed')
-})
 
 test('the only staging node is skipped once production has applied the change', async t => {
   const { fleet, core, switchOff } = await start(t, 2)

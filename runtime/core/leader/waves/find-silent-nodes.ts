@@ -3,7 +3,6 @@
 import { jobAddress, lockAddress, nodeAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { appliedOf, budgetOf, phaseFor } from '../../../../actors/domain/counts.ts'
-import { durationMs } from '../../../../actors/domain/duration.ts'
 import { includesSorted } from '../../../../actors/domain/lower-bound.ts'
 import { lockOf } from '../../../../actors/job/locks.ts'
 import type { RolloutContext, SilenceCheck } from '../../../../actors/rollout/context.ts'
@@ -86,14 +85,7 @@ function activityOf(view: StateView, rollout: RolloutContext, sub: SubscriptionC
     return 'done'
   const isUnreachable = offline || Boolean(contextAt(view, nodeAddress(node))?.linkFault)
   if (phase === 'activated') return isUnreachable ? 'lost' : 'busy'
-  return phase === 'staging' && !isUnreachable && isValidating(rollout, sub) ? 'busy' : 'silent'
-}
-
-/** An older agent does not report why it is still staging. Its processes get their whole `prepareTimeout`. */
-function isValidating({ policy, silence }: RolloutContext, { progress }: SubscriptionContext): boolean {
-  const timeout = policy?.options.prepareTimeout
-  const timeoutMs = typeof timeout === 'string' ? durationMs(timeout) : 0
-  return progress?.validating ?? (silence?.waitedMs ?? 0) < SILENCE_MS + timeoutMs
+  return phase === 'staging' && !isUnreachable && sub.progress?.validating ? 'busy' : 'silent'
 }
 
 /** One node, the budget or a third of the group, whichever is most. */

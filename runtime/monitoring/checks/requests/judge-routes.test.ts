@@ -14,7 +14,8 @@ const answers = (revision: number, failed: number, more: Partial<RouteAnswers> =
 const node = (since: readonly RouteAnswers[], more: Partial<RouteReport> = {}): RouteReport => ({
   process: 'web',
   route: 'POST /checkout',
-  lastSuccess: { revision: 1, ageMs: 60_000 },
+  cleared: { revision: 1, ageMs: 60_000 },
+  beforeAgeMs: 60_000,
   before: { total: 5, failed: 0 },
   since,
   ...more,
@@ -30,7 +31,7 @@ const CASES: Record<string, [readonly RouteReport[], number | 'pending' | undefi
   'a tenth of earlier failures': [[FAILING, node([], { before: { total: 5, failed: 1 } })], 2],
   'a fifth of earlier failures': [[FAILING, node([], { before: { total: 5, failed: 2 } })], undefined],
   'earlier answers that are over a day old': [
-    [FAILING, node([], { lastSuccess: { revision: 1, ageMs: ROUTE_DAY_MS + 1 } })],
+    [FAILING, node([], { beforeAgeMs: ROUTE_DAY_MS + 1 })],
     undefined,
   ],
   'two stray successes': [[FAILING, node([answers(2, 0, { total: 2 })])], 2],
@@ -42,8 +43,8 @@ const CASES: Record<string, [readonly RouteReport[], number | 'pending' | undefi
     [FAILING, node([], { before: { total: 5, failed: 0, refused: 5 } })],
     undefined,
   ],
-  'a success on a node with an older agent': [
-    [FAILING, node([], { lastSuccess: { revision: 2, ageMs: 90_000 } })],
+  'a revision that one node has cleared': [
+    [FAILING, node([], { cleared: { revision: 2, ageMs: 90_000 } })],
     undefined,
   ],
   'as many refusals': [[FAILING, node([answers(2, 0, { refused: 5 })])], undefined],

@@ -1,15 +1,12 @@
 // Adds up what several nodes report about one route.
 
-import { successesOf, sumOfRequests } from '../../../../actors/domain/request-counts.ts'
+import { sumOfRequests } from '../../../../actors/domain/request-counts.ts'
 import type { RouteAnswers, RouteReport, RouteSuccess } from '../../../../actors/domain/request-reports.ts'
 import { groupBy } from '../../../lib/collections/group-by.ts'
 
 /** Returns the newest revision that some node has cleared, and the age of the newest cleared success. */
 export function clearedOf(reports: readonly RouteReport[]): RouteSuccess | undefined {
-  const all = reports.flatMap(
-    ({ cleared, lastSuccess, since }) =>
-      cleared ?? (since.some(one => successesOf(one) > 0) ? [] : (lastSuccess ?? [])),
-  )
+  const all = reports.flatMap(({ cleared }) => cleared ?? [])
   if (all.length === 0) return undefined
   return {
     revision: Math.max(...all.map(one => one.revision)),
@@ -17,8 +14,8 @@ export function clearedOf(reports: readonly RouteReport[]): RouteSuccess | undef
   }
 }
 
-export function beforeAgeOf({ beforeAgeMs, lastSuccess }: RouteReport): number {
-  return beforeAgeMs ?? lastSuccess?.ageMs ?? Infinity
+export function beforeAgeOf({ beforeAgeMs }: RouteReport): number {
+  return beforeAgeMs ?? Infinity
 }
 
 /** Returns the failures that continued after the route last worked on any node. */

@@ -77,7 +77,7 @@ export interface Symptom {
 
 export interface ProcessSymptom extends Symptom {
   readonly process: string
-  /** The requests that raised a flag. Older agents omit it. */
+  /** The requests that raised a flag. */
   readonly requests?: { readonly percent: number; readonly areRefused: boolean }
 }
 

@@ -55,7 +55,7 @@ test("an offer cannot deliver outside its folder, from the runner's files, or to
 })
 
 test('a synced source also accepts deliveries, and its token stays on central', async t => {
-  const { apply, tasks } = await startFakePlatform(t, undefined, ['kubernetes'], true)
+  const { apply, tasks } = await startFakePlatform(t, undefined, ['kubernetes'])
   const place = { url: 'https://git.example/platform.git', branch: 'main', path: 'catalog' }
   await apply(manifest('Source', { name: 'team' }, { ...place, tokenFile: '/git-token' }) + offer({}) + web())
   t.like(tasks, [{ do: 'plan', target: place }, { do: 'apply' }])
@@ -63,7 +63,7 @@ test('a synced source also accepts deliveries, and its token stays on central', 
 })
 
 test('an offer version that would orphan files or an Application is rejected', async t => {
-  const { apply, condition } = await startFakePlatform(t, undefined, ['kubernetes'], true)
+  const { apply, condition } = await startFakePlatform(t, undefined, ['kubernetes'])
   const deliver = { ...DELIVER, argocd: true }
   await apply(TEAM + TEAM.replace('"team"', '"other"') + offer({ deliver }) + web())
   const moves = [{ ...deliver, path: 'prod/{name}' }, { ...deliver, git: 'other' }, DELIVER, undefined]
@@ -75,11 +75,9 @@ test('an offer version that would orphan files or an Application is rejected', a
   t.is(condition('/web')?.state, 'ready')
 })
 
-test('a runner without delivery support gets no such task, and a sealed output fails the operation', async t => {
-  const { apply, tasks, condition } = await startFakePlatform(t, undefined, ['script', 'kubernetes'])
+test('a sealed output fails the operation', async t => {
+  const { apply, condition } = await startFakePlatform(t, undefined, ['script', 'kubernetes'])
   await apply(TEAM + offer({}) + web())
-  t.deepEqual(tasks, [])
-  t.regex(condition('/web')?.waitsFor ?? '', /and support for deliver/)
   await apply(deploymentAt('/db', { password: 'hunter2' }) + web({ url: output('/db#password') }))
   t.regex(condition('/web')?.waitsFor ?? '', /\/db#password is sealed, and web would commit it to Git/)
 })
@@ -99,21 +97,10 @@ test("a delivery target is marked automatic for an upgrade, but not for a user's
   )
 })
 
-test('a runner that would ignore `branch` or `message` gets no such task', async t => {
-  for (const field of [{ branch: 'konor/{name}' }, { message: 'chore: {path}' }]) {
-    const { apply, tasks, condition } = await startFakePlatform(t, undefined, ['kubernetes'], true)
-    await apply(TEAM + offer({ deliver: { ...DELIVER, ...field } }) + web())
-    t.deepEqual(tasks, [])
-    t.regex(condition('/web')?.waitsFor ?? '', /must be newer than version 0\.6\.0/)
-  }
-})
-
 /** Creates `/web`. Each later plan's first apply pushes a branch. */
 async function startProposing(t: ExecutionContext) {
-  const platform = await startFakePlatform(t, undefined, ['kubernetes', 'script'], true)
-  const { runner, world, apply, failOver, tasks, core } = platform
-  runner.features = ['deliver-templates']
-  failOver()
+  const platform = await startFakePlatform(t, undefined, ['kubernetes', 'script'])
+  const { runner, world, apply, tasks, core } = platform
   await apply(TEAM + offer({ deliver: { ...DELIVER, branch: 'konor/{name}' } }) + web({ size: 1 }))
   const applied = world.get('/web') ?? {}
   const delivery = { source: 'team', url: '', branch: 'main', folder: '', proposal: { branch: 'konor/web' } }
@@ -175,9 +162,7 @@ test('the wait for a merge has its own alert, which follows that of an approval'
 
 test('an upgrade waits for merges without a time limit, and a newer version or an undo replaces them', async t => {
   const platform = await startFakeUpgrades(t, { waves: [1, '100%'], failureBudget: 0 })
-  const { runner, failOver, apply, pass, endWatch, core, upgradeReads, tasks, on } = platform
-  runner.features = ['deliver-templates']
-  failOver()
+  const { runner, apply, pass, endWatch, core, upgradeReads, tasks, on } = platform
   const engines = [{ kubernetes: 'k', runners: 'runners', deliver: { ...DELIVER, branch: 'konor/{name}' } }]
   const version = (release: number) =>
     manifest(

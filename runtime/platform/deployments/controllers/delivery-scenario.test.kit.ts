@@ -5,7 +5,7 @@ import { manifest, startFakePlatform } from './fake-platform.test.kit.ts'
 export async function runDeliveryScenario(core: TestCore): Promise<void> {
   const ends: (() => unknown)[] = []
   const t = { teardown: (end: () => unknown) => void ends.push(end) }
-  const { apply, retry, remove, control, stall } = await startFakePlatform(t, core, ['kubernetes'], true)
+  const { apply, retry, remove, control, stall } = await startFakePlatform(t, core, ['kubernetes'])
   const offer = (argocd: boolean): string => {
     const engines = [{ kubernetes: 'web', deliver: { git: 'team', path: 'staging/{name}', argocd } }]
     return manifest('Offer', { name: 'web' }, { engines, form: { additionalProperties: true } })

@@ -39,7 +39,7 @@ import {
 } from './record-progress.ts'
 import { Upgrader } from './upgrader.ts'
 import { buildRunnerTask } from './runner-task.ts'
-import { featuresFor, withoutOrderOptions } from '../order-flags.ts'
+import { withoutOrderOptions } from '../order-flags.ts'
 import type { AdmitPreview, Undeclared } from '../writes/engine-previews.ts'
 import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
 
@@ -69,22 +69,13 @@ export interface DispatcherOptions {
 interface RunnerLink {
   readonly link: LongMessages
   readonly engines: readonly EngineName[]
-  readonly delivers: boolean
   readonly features: readonly RunnerFeature[]
   /** Maps each path to what was last sent on this link: the task, and whether to stop it. */
   readonly sent: Map<string, string>
 }
 
-function supportsOrder(
-  { engines, delivers, features }: RunnerLink,
-  order: DeploymentOperation,
-  stack?: DeploymentContext,
-): boolean {
-  return (
-    engines.includes(order.engine) &&
-    (delivers || order.options?.deliver === undefined) &&
-    featuresFor(order, stack).every(feature => features.includes(feature))
-  )
+function supportsOrder({ engines, features }: RunnerLink, { engine, options }: DeploymentOperation): boolean {
+  return engines.includes(engine) && (options?.binary === undefined || features.includes(options.binary))
 }
 
 /**
@@ -144,7 +135,6 @@ export class Dispatcher {
       this.#runners.set(node, {
         link,
         engines: message.engines,
-        delivers: message.delivers === true,
         features: message.features ?? [],
         sent: new Map(),
       })
@@ -337,7 +327,7 @@ export class Dispatcher {
     const linked = this.#runners.get(node)
     // An apply is bound to its runner's name, and another machine may have taken that name.
     const isAllowed = mayRun(leader.view, runnerAccess(leader.view, path, order), node)
-    if (linked !== undefined && supportsOrder(linked, order, stack) && isAllowed)
+    if (linked !== undefined && supportsOrder(linked, order) && isAllowed)
       return this.#sendTask(linked, stack)
     return task.isLost || !this.#isRunnerGone(node) ? undefined : record({ type: 'LOST' })
   }
@@ -383,8 +373,7 @@ export class Dispatcher {
     const isHeld = own !== null && stack?.touched !== null
     const eligible = [...this.#runners].filter(([node, linked]) => {
       const groups = this.#groupsOf(node)
-      if (!supportsOrder(linked, order, stack) || (runners !== null && !groups.includes(runners)))
-        return false
+      if (!supportsOrder(linked, order) || (runners !== null && !groups.includes(runners))) return false
       if (!mayRun(view, access, node)) return false
       // Any node can claim to have an engine, but only a token adds it to a group.
       return (

@@ -58,7 +58,6 @@ export async function startFakePlatform(
   t: TeardownContext,
   given?: TestCore,
   engines: readonly EngineName[] = ['script'],
-  delivers = false,
 ) {
   const core = given ?? (await TestCore.start())
   const { leader, clock } = core
@@ -104,7 +103,7 @@ export async function startFakePlatform(
     dispatcher.onMessage(
       'r1',
       link,
-      encodeRunnerMessage({ t: 'engines', engines, delivers, features: runner.features ?? ['flags'] }),
+      encodeRunnerMessage({ t: 'engines', engines, features: runner.features ?? [] }),
     )
   }
   const settle = async (): Promise<void> => {

@@ -29,7 +29,7 @@ export function dbOffer(defaults: object, more: object = { upgrade: { policy: 'w
 
 /** Starts a fake platform with the offer `db` at version 1. Its upgrades use a gradual policy with these options. */
 export async function startFakeUpgrades(t: TeardownContext, options: object, given?: TestCore) {
-  const platform = await startFakePlatform(t, given, ['script', 'kubernetes'], true)
+  const platform = await startFakePlatform(t, given, ['script', 'kubernetes'])
   const { leader, clock } = platform.core
   const policy = manifest('Policy', { name: 'waves' }, { uses: 'gradual', with: { bake: '1h', ...options } })
   await platform.apply(policy + dbOffer({ release: 1 }))

@@ -111,7 +111,7 @@ test('--replace waits for approval, is not drift, and applies to one operation',
 })
 
 test('an adoption persists until it succeeds, and waits for approval if it would change anything', async t => {
-  const { apply, order, tasks, waitsFor, control, runner, failOver } = await withGroup(t)
+  const { apply, order, tasks, waitsFor, control } = await withGroup(t)
   await apply(offer({ helm: '/chart' }))
   await order(deploymentAt(DB, { fail: 'plan' }), { adopt: 'legacy' })
   await apply(deploymentAt(DB))
@@ -119,10 +119,6 @@ test('an adoption persists until it succeeds, and waits for approval if it would
   t.regex(waitsFor(), /changes the infrastructure that it adopts/)
   await control('promote', DB)
   await t.throwsAsync(order(deploymentAt(DB), { adopt: 'other' }), { message: /has a Helm release already/ })
-  runner.features = []
-  failOver()
-  await apply(deploymentAt(DB, { count: 1 }))
-  t.regex(waitsFor(), /0\.3\.0 or later/, 'an older runner would install a second release')
 })
 
 test('an initial state survives a failed operation and never overwrites a newer one', async t => {

@@ -4,15 +4,6 @@ import { mayRun, runnerAccess } from '../runner-access.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { livenessOf } from '../../../server/central/reads/lookup.ts'
-import type { RunnerFeature } from '../../../network/links/runner-protocol.ts'
-import { featuresFor } from '../order-flags.ts'
-
-const FEATURE_TEXTS: Readonly<Record<RunnerFeature, string>> = {
-  flags: '. The agent must be version 0.3.0 or later',
-  'deliver-templates': '. The agent must be newer than version 0.6.0',
-  tofu: ". The offer needs tofu on the agent's PATH",
-  terraform: ". The offer needs terraform on the agent's PATH",
-}
 
 /** What a deployment with an open task waits for. The text completes "waits for". */
 export function runnerWait(
@@ -51,14 +42,10 @@ function runnerText(view: StateView, stack: DeploymentContext): string {
     const blind = problem ? `. ${runner?.node} cannot check for the merge${problem}` : ''
     return `the merge of branch ${proposal?.branch} into ${branch} of source ${source}${blind}`
   }
-  const needs =
-    order === null
-      ? ''
-      : featuresFor(order, stack)
-          .map(feature => FEATURE_TEXTS[feature])
-          .join('')
+  const binary = order?.options?.binary
+  const needs = binary === undefined ? '' : `. The offer needs ${binary} on the agent's PATH`
   if (touched !== null && liveness !== 'removed')
     return `${engine} on ${runner?.node}, which has the engine state${liveness === 'alive' ? '' : ` and is ${liveness === 'left' ? 'stopped' : liveness}`}${needs}`
   const groups = order?.runners ?? (touched === null ? undefined : runner?.groups.join(' or '))
-  return `an agent with --engine ${engine}${order?.options?.deliver ? ' and support for deliver' : ''}${groups === undefined ? '' : ` in the group ${groups}`}${needs}`
+  return `an agent with --engine ${engine}${groups === undefined ? '' : ` in the group ${groups}`}${needs}`
 }

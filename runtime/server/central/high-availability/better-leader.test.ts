@@ -12,6 +12,8 @@ function statusesOf(cuts: number, unable?: string): CentralStatus[] {
     seq: 1,
     url: name,
     link: name,
+    ownLink: name,
+    isLeaving: false,
     sinceMs: 0,
     unreached: NAMES.filter((_, to) => to !== from && (cuts >> (3 * from + to)) % 2 === 1),
     ...(name === unable && { unable: 'it lacks a permission' }),

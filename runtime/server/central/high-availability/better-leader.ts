@@ -2,7 +2,7 @@ import type { CentralStatus } from './centrals-registry.ts'
 
 /**
  * Returns a central that can lead and that more centrals reach than reach `name`. Each handover to it raises that
- * number, so a lasting fault causes no cycle. An older central reports nothing, and counts as reaching all others.
+ * number, so a lasting fault causes no cycle.
  */
 export function betterLeader(
   statuses: readonly CentralStatus[],

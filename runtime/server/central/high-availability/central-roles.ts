@@ -47,7 +47,7 @@ export interface CentralRolesOptions extends Omit<LogHealthOptions, 'onDenied'> 
 }
 
 /** The addresses that a central broadcasts. The host and port of `url` are its name. */
-export type CentralAddresses = Required<Pick<CentralStatus, 'url' | 'link' | 'ownLink'>>
+export type CentralAddresses = Pick<CentralStatus, 'url' | 'link' | 'ownLink'>
 
 interface Started {
   readonly name: string

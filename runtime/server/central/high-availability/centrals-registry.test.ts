@@ -13,7 +13,18 @@ const SECRET = new Uint8Array(32).fill(1)
 function status(name: string, differences: Partial<CentralStatus> = {}): CentralStatus {
   const link = `${name}:7601`
   const url = `http://${name}:7600`
-  return { name, role: 'following', epoch: 3, seq: 10, url, link, sinceMs: 0, ...differences }
+  return {
+    name,
+    role: 'following',
+    epoch: 3,
+    seq: 10,
+    url,
+    link,
+    ownLink: link,
+    sinceMs: 0,
+    isLeaving: false,
+    ...differences,
+  }
 }
 
 function open(

@@ -33,8 +33,8 @@ export interface CentralStatus {
   readonly url: string
   /** Link address for agents. Several centrals may share one name. */
   readonly link: string
-  /** Direct link address for other centrals, independent of the advertised one. Older centrals omit it. */
-  readonly ownLink?: string
+  /** Direct link address for other centrals, independent of the advertised one. */
+  readonly ownLink: string
   /** When it took its role, by its own wall clock. */
   readonly sinceMs: number
   /** Why it cannot become the leader now. */
@@ -45,8 +45,8 @@ export interface CentralStatus {
   readonly unreached?: readonly string[]
   /** An admin's request for a handover, which it cannot forward. */
   readonly handOver?: HandOverRequest
-  /** Whether it is stopping gracefully. Older centrals omit it. */
-  readonly isLeaving?: boolean
+  /** Whether it is stopping gracefully. */
+  readonly isLeaving: boolean
 }
 
 /** Valid only for the leader of `epoch`, so that a replayed message has no effect. */
@@ -213,8 +213,8 @@ export class CentralsRegistry {
 
 /** Returns the address at which a central that advertises `ownLink` reaches another central's link port. */
 export function linkOf(other: CentralStatus, ownLink: string): string {
-  // A shared name may resolve back to this central and cause a loop. Older centrals do not report `ownLink`.
-  return other.link === ownLink ? (other.ownLink ?? other.link) : other.link
+  // A shared name may resolve back to this central and cause a loop.
+  return other.link === ownLink ? other.ownLink : other.link
 }
 
 /**

@@ -41,10 +41,10 @@ test('the alert survives a restart of the leader, and expires', t => {
   t.deepEqual(cluster.run(5, 'a', 'b'), [])
 })
 
-test('a NATS outage, a graceful stop and an older central raise no alert', t => {
+test('a NATS outage and a graceful stop raise no alert', t => {
   const cluster = new Cluster()
   t.deepEqual([cluster.run(200), cluster.run(5, 'a')], [[], []])
   cluster.watch.observe({ name: 'b', isLeaving: true })
-  cluster.watch.observe({ name: 'c' })
+  cluster.watch.observe({ name: 'c', isLeaving: true })
   t.deepEqual(cluster.run(200, 'a'), [])
 })

@@ -13,8 +13,7 @@ const CENTRALS_MAX = 64
 
 interface LastStatus {
   readonly atMs: number
-  /** Undefined for an older central, whose graceful stop looks like a crash. */
-  readonly isLeaving: boolean | undefined
+  readonly isLeaving: boolean
   /** The number of centrals at that time, including lost ones. */
   readonly expected: number
 }
@@ -47,11 +46,11 @@ export class LostCentrals {
     this.#seen.delete(`central/${name}`)
     for (const [subject, last] of this.#seen) {
       const silentMs = atMs - last.atMs
-      const isObsolete = last.isLeaving === undefined || (!last.isLeaving && running >= last.expected)
+      const isObsolete = !last.isLeaving && running >= last.expected
       const keepMs = isObsolete ? FORGOTTEN_AFTER_MS : LOST_CENTRAL_MS_MAX
       if (silentMs > keepMs || this.#seen.size >= CENTRALS_MAX) this.#seen.delete(subject)
     }
-    const expected = 1 + [...this.#seen.values()].filter(last => last.isLeaving !== true).length
+    const expected = 1 + [...this.#seen.values()].filter(last => !last.isLeaving).length
     this.#seen.set(`central/${name}`, { atMs, isLeaving, expected })
   }
 
@@ -61,12 +60,12 @@ export class LostCentrals {
     if (nowMs - this.#receivedAtMs > FORGOTTEN_AFTER_MS) return undefined
     const findings = raised.filter(({ subject, evidence = {} }) => {
       const last = this.#seen.get(subject)
-      if (last !== undefined) return last.isLeaving === false && nowMs - last.atMs > FORGOTTEN_AFTER_MS
+      if (last !== undefined) return !last.isLeaving && nowMs - last.atMs > FORGOTTEN_AFTER_MS
       const isRecent = wallMs - Number(evidence['lastSeenMs']) < LOST_CENTRAL_MS_MAX
       return isRecent && this.#running() < Number(evidence['expected'])
     })
     for (const [subject, { atMs, isLeaving, expected }] of this.#seen) {
-      if (isLeaving !== false || nowMs - Math.max(atMs, this.#connectedSinceMs) < OFFLINE_AFTER_MS) continue
+      if (isLeaving || nowMs - Math.max(atMs, this.#connectedSinceMs) < OFFLINE_AFTER_MS) continue
       if (findings.some(finding => finding.subject === subject)) continue
       findings.push({
         subject,
@@ -79,7 +78,6 @@ export class LostCentrals {
 
   #running(): number {
     const sinceMs = this.#clock.monotonicMs() - FORGOTTEN_AFTER_MS
-    return [...this.#seen.values()].filter(({ atMs, isLeaving }) => atMs >= sinceMs && isLeaving !== true)
-      .length
+    return [...this.#seen.values()].filter(({ atMs, isLeaving }) => atMs >= sinceMs && !isLeaving).length
   }
 }

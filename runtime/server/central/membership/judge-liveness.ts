@@ -13,7 +13,7 @@ export interface LinkEvidence {
   readonly gracefulLeave: { readonly epoch: number | undefined } | undefined
 }
 
-/** Gossip evidence about a node. Absent for older agents and for agents that UDP cannot reach. */
+/** Gossip evidence about a node. Absent for agents that UDP cannot reach. */
 export interface GossipEvidence extends MemberOfNode {
   /** When gossip started to suspect the node, or learned that it left. */
   readonly suspectedAtMs: number

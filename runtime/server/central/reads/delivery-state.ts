@@ -21,7 +21,7 @@ export function deliveryStateOf(
 ): DeliveryState {
   if (offline) return 'offline'
   if (active === null || !areIn(active)) return 'lacking'
-  // Older agents report no processes.
+  // A stored report may list no processes.
   if (known === undefined)
     return progress?.revision === active && progress.phase !== 'applied' ? 'lacking' : 'delivered'
   const behind = known.filter(

@@ -69,7 +69,7 @@ export function isStale(view: StateView, { group, node, active, offline }: Subsc
   return offline || !current || linkFaultOf(view, node) !== undefined
 }
 
-/** Whether processes read the group on this node. Supports older agents, which report only a count. */
+/** Whether processes read the group on this node. A stored report may have only their number. */
 export function programsAt({ processes, known = [] }: SubscriptionContext): ProcessPresence {
   return processPresence({ processes, programs: known })
 }

@@ -42,7 +42,7 @@ test('a repeated request check adds a sample, but no event and no new deadline',
   t.deepEqual([first?.requestFinding, (await timeline()).checks], [undefined, []])
   for (let check = 0; check < 4; check++) await fleet.wait(5_000)
   t.deepEqual({ ...rollout(), evidence: first?.evidence }, { ...first, requestFinding: finding })
-  // These results have no `judgement`, as those of an older central.
+  // These results have no `judgement`, as in a journal of an earlier release.
   t.like(rollout()?.evidence, { result: 'untested', basis: 'pending' })
   fleet.core.verdict = 'failed'
   await fleet.wait(5_000)

@@ -22,23 +22,6 @@ public record KonorOptions(
     String group, String process, Path socket, boolean require, Duration connectTimeout, Duration settle,
     CompletionStage<?> started, SecretResolver secretResolver) {
 
-  /**
-   * Creates options without a secret resolver.
-   *
-   * @param group the group
-   * @param process the program's name
-   * @param socket the agent's socket
-   * @param require whether the agent must be reachable
-   * @param connectTimeout how long to wait for the agent
-   * @param settle how long the process must run before its initial values count as applied
-   * @param started completes when the program has started
-   */
-  public KonorOptions(
-      String group, String process, Path socket, boolean require, Duration connectTimeout, Duration settle,
-      CompletionStage<?> started) {
-    this(group, process, socket, require, connectTimeout, settle, started, null);
-  }
-
   /** Rejects null arguments, except for the resolver. */
   public KonorOptions {
     Objects.requireNonNull(group, "group");
@@ -60,7 +43,7 @@ public record KonorOptions(
   public static KonorOptions of(String group, String process) {
     return new KonorOptions(
         group, process, SocketPath.chosen(), false, Duration.ofSeconds(2), Duration.ofSeconds(1),
-        CompletableFuture.completedStage(null));
+        CompletableFuture.completedStage(null), null);
   }
 
   /**

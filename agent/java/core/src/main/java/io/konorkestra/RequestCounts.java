@@ -98,12 +98,12 @@ final class RequestCounts {
     }
   }
 
-  /** Lasts until counting stops. An older agent never asks for durations. */
+  /** Lasts until counting stops. */
   void startTiming() {
     isTiming = true;
   }
 
-  /** Lasts until counting stops. An older agent never asks for routes. */
+  /** Lasts until counting stops. */
   void startRoutes() {
     isCountingRoutes = true;
   }

@@ -12,7 +12,6 @@ import java.util.regex.Pattern;
  * only where Spring's binder would lose a map key.
  */
 final class FlatProperties {
-  private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9-]+");
   /** The binder drops any other character outside brackets. */
   private static final Pattern INTACT = Pattern.compile("(?:[\\w.-]++|\\[[^\\]]*+\\])++|\\[.*\\]");
 
@@ -34,9 +33,7 @@ final class FlatProperties {
       List.of(
           new Spelling(true, (key, value) -> !INTACT.matcher(key).matches() || (isDotted(key) && value instanceof Map)),
           new Spelling(true, (key, value) -> !INTACT.matcher(key).matches() || isDotted(key))),
-      List.of(new Spelling(false, (key, value) -> false)),
-      // The names of version 0.5.0.
-      List.of(new Spelling(false, (key, value) -> !PLAIN.matcher(key).matches())));
+      List.of(new Spelling(false, (key, value) -> false)));
 
   private record Leaf(String name, Object value) {}
 

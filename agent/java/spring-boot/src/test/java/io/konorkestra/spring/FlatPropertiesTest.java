@@ -80,8 +80,7 @@ class FlatPropertiesTest {
   }
 
   @Test
-  void keepsTheNamesAndMapKeysOfEarlierVersions() {
-    assertEquals(7, ofGroup("app: { rate_limit: 7 }").getProperty("app[rate_limit]"));
+  void keepsMapKeysThatTheBinderWouldLose() {
     assertEquals(Map.of("/api/**", "open", "a.b", "c"), bind(ofGroup("app: { /api/**: open, a.b: c }"), String.class));
     assertEquals(Map.of("eu.example", new Host(3)), bind(ofGroup("app: { eu.example: { max_size: 3 } }"), Host.class));
   }
