@@ -37,7 +37,7 @@ The doctor claims only that a change which crashes *those* processes, or fails *
 | \`verified\` | gets a file or a reload, and has a \`--verify\` command. The doctor cannot know whether that command proves the load. A key that is in no file reaches the program only at its next start. |
 | \`unverified\` | gets a file or a reload, without that command. |
 | \`never\` | has only variables, and keeps running. A signal does not change variables. |
-| \`unknown\` | runs under an agent or a \`konor run\` that is too old to report this. It raises no finding about its loads. A \`konor run\` before 0.8.0 that restarts nothing can appear as \`sdk\`. |
+| \`unknown\` | runs under a \`konor run\` that is too old to report this. It raises no finding about its loads. |
 
 A job's note names each \`unverified\` and \`never\` service as untested, even if the risk is accepted. The job's state and exit code do not change.
 The note describes the services that run now, so it ends when you fix them.

@@ -6,7 +6,7 @@ import { array, type Infer, integer, object, oneOf, text } from '../manifest/jso
 export const LOAD_TEXTS = {
   never: 'cannot load a change',
   unverified: 'nothing confirms that it loads a change',
-  unknown: 'its agent or konor run is too old to report how it loads a change',
+  unknown: 'its konor run is too old to report how it loads a change',
   verified: 'passes its --verify command after each change',
   restart: 'restarts on each change',
   sdk: 'its SDK acknowledges each change',

@@ -17,6 +17,11 @@ const withPeak = (peak: number, peakAtMs = 2 * DAY_MS) => ({
   traffic: { perHour: 20 * peak, routes: 2, peak, peakAtMs, busiestHour: 20 * peak },
 })
 
+/** An agent reports traffic only for a process that has counted requests. */
+function withTraffic(report: ProcessReport): ProcessReport {
+  return report.requests === 'counted' ? { ...withPeak(5), ...report } : report
+}
+
 /** Starts a group without findings. `report` changes the process of the first nodes. */
 async function setup(t: ExecutionContext) {
   const core = await TestCore.start()
@@ -25,7 +30,7 @@ async function setup(t: ExecutionContext) {
     core.apply(manifests(...more, `Group shop { sets: [/shop], ${spec} }`))
   const report = async (fields: Partial<ProcessReport>, count = NODES.length) => {
     for (const [index, node] of NODES.entries()) {
-      core.programs.set(node, [{ ...WEB, requests: 'counted', ...(index < count && fields) }])
+      core.programs.set(node, [withTraffic({ ...WEB, requests: 'counted', ...(index < count && fields) })])
       await core.applied('shop', 1, node)
     }
   }
@@ -42,10 +47,9 @@ test("a service's reports decide the level of its findings", async t => {
   const { report, levels } = await setup(t)
   for (const [fields, count, expected] of [
     [{ requests: 'uncounted' }, 4, 'fail uncounted'],
-    [{ requests: 'uncounted' }, 3, 'note uncounted'],
     [{ requests: 'unsupported' }, 1, 'warn uncounted'],
-    [{ requests: 'idle', idleSinceMs: DAY_MS + 1 }, 4, 'note uncounted'],
-    [{ requests: 'idle', idleSinceMs: DAY_MS - 1 }, 4, 'fail uncounted'],
+    [{ requests: 'idle', idleSinceMs: DAY_MS + 1, ...withPeak(5, DAY_MS + 1) }, 4, 'note uncounted'],
+    [{ requests: 'idle', idleSinceMs: DAY_MS - 1, ...withPeak(5, DAY_MS - 1) }, 4, 'fail uncounted'],
     [{ requests: 'uncounted', canary: 'ready' }, 4, 'fail uncounted'],
     [{ canary: 'ready' }, 4, ''],
     [withPeak(1), 4, 'fail uncounted'],
@@ -79,6 +83,13 @@ test("a service's reports decide the level of its findings", async t => {
     await report(fields, count)
     t.is(levels().join(), expected, `${JSON.stringify(fields)} on ${count} nodes`)
   }
+})
+
+test('one node with enough traffic turns missing counts on the others into a note', async t => {
+  const { report, levels } = await setup(t)
+  await report(withPeak(10))
+  await report({ requests: 'uncounted' }, 3)
+  t.deepEqual(levels(), ['note uncounted'])
 })
 
 test('the fix for missing durations fits the source of the counts', async t => {
@@ -146,7 +157,7 @@ test('the fix for one of two services hides nothing about the other', async t =>
   const report = async (requests: 'counted' | 'uncounted') => {
     for (const node of NODES) {
       core.programs.set(node, [
-        { ...WEB, requests },
+        withTraffic({ ...WEB, requests }),
         { ...WEB, process: 'mailer', requests: 'uncounted' },
       ])
       await core.applied('shop', 1, node)
@@ -183,7 +194,7 @@ test('an idle group only warns if a group with traffic waits for it', async t =>
   const prod = (policy: string) =>
     `Group prod { sets: [/shop], policy: ${policy}, after: { groups: [shop] } }`
   const serve = async (requests: 'counted' | 'uncounted') => {
-    core.programs.set('p1', [{ ...WEB, requests }])
+    core.programs.set('p1', [{ ...WEB, requests, ...(requests === 'counted' && withPeak(10)) }])
     await core.applied('prod', 1, 'p1')
   }
   await declare('policy: good, processes: [web]', prod('good'))
@@ -200,7 +211,7 @@ test('an idle group only warns if a group with traffic waits for it', async t =>
 test('konor run may only supervise a program that has an SDK', async t => {
   const { core, levels } = await setup(t)
   for (const node of NODES) {
-    const sdk = { ...WEB, requests: 'counted' } as const
+    const sdk = withTraffic({ ...WEB, requests: 'counted' })
     core.programs.set(node, [sdk, { ...sdk, instance: '2', wrapper: true, loads: 'never' }])
     await core.applied('shop', 1, node)
   }

@@ -195,7 +195,7 @@ export function liveGroups(view: StateView): GroupContext[] {
 
 export function fleetOf(view: StateView, group: string): Fleet {
   const online = followersOf(view, group).filter(({ offline }) => !offline)
-  return { online, services: surveyServices(view, online) }
+  return { online, services: surveyServices(online) }
 }
 
 export function bySeverity(found: readonly FindingView[]): readonly FindingView[] {

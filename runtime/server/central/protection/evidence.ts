@@ -1,6 +1,5 @@
 // Derives from the nodes' reports what a rollout can observe of each service: how it loads a change, and its traffic.
 
-import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import type { ProcessReport } from '../../../../actors/domain/report.ts'
 import { REQUEST_SLOT_MS, REQUEST_SLOTS_MAX } from '../../../../actors/domain/request-counts.ts'
 import { isEnoughToJudge, NO_TRAFFIC, TRAFFIC_MEMORY_MS } from '../../../../actors/domain/traffic.ts'
@@ -12,15 +11,10 @@ import {
   type RequestCoverage,
 } from '../../../core/contract/request-coverage.ts'
 import { LOADS, type Loads, type ServiceEvidence } from '../../../core/contract/service-evidence.ts'
-import { versionSkew } from '../../../core/contract/version-skew.ts'
-import { contextAt } from '../../../core/kernel/actor-record.ts'
-import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { groupBy } from '../../../lib/collections/group-by.ts'
 
 const ROWS_MAX = 64
 const WINDOWS_PER_HOUR = 3_600_000 / (REQUEST_SLOTS_MAX * REQUEST_SLOT_MS)
-/** An earlier agent does not distinguish `konor run` from an SDK. */
-const REPORTS_WRAPPERS_SINCE = '0.8.0'
 
 /** One process name on one node. */
 export type ServiceReport = Omit<ProcessReport, 'loads'> & { readonly node: string; readonly loads: Loads }
@@ -32,13 +26,8 @@ export interface Service extends ServiceEvidence {
 }
 
 /** Returns the process names that run on these nodes, sorted. */
-export function surveyServices(view: StateView, online: readonly SubscriptionContext[]): readonly Service[] {
-  return [
-    ...groupBy(
-      online.flatMap(one => reportsOf(view, one)),
-      ({ process }) => process,
-    ),
-  ]
+export function surveyServices(online: readonly SubscriptionContext[]): readonly Service[] {
+  return [...groupBy(online.flatMap(reportsOf), ({ process }) => process)]
     .sort(([one], [other]) => (one < other ? -1 : 1))
     .map(([process, reports]) => ({
       process,
@@ -52,13 +41,13 @@ export function surveyServices(view: StateView, online: readonly SubscriptionCon
     }))
 }
 
-function reportsOf(view: StateView, { node, known = [] }: SubscriptionContext): readonly ServiceReport[] {
+function reportsOf({ node, known = [] }: SubscriptionContext): readonly ServiceReport[] {
   const running = groupBy(
     known.filter(({ state }) => state !== 'gone'),
     ({ process }) => process,
   )
   return [...running.values()].flatMap(instances => {
-    const all = instances.map(one => ({ ...one, node, loads: loadsOf(view, node, one) }))
+    const all = instances.map(one => ({ ...one, node, loads: loadsOf(one) }))
     // `konor run` may only supervise a program that reads the group with its SDK.
     const hasSdk = all.some(({ loads }) => loads === 'sdk')
     return all
@@ -68,12 +57,10 @@ function reportsOf(view: StateView, { node, known = [] }: SubscriptionContext): 
   })
 }
 
-function loadsOf(view: StateView, node: string, report: ProcessReport): Loads {
+function loadsOf(report: ProcessReport): Loads {
   if (report.loads !== undefined) return report.loads
   if (report.restartsOnChange || isKubeSync(report)) return 'restart'
-  const version = contextAt(view, nodeAddress(node))?.version ?? ''
-  const isOldAgent = report.traffic === undefined && versionSkew(version, REPORTS_WRAPPERS_SINCE) === 'behind'
-  return report.wrapper || isOldAgent ? 'unknown' : 'sdk'
+  return report.wrapper ? 'unknown' : 'sdk'
 }
 
 export function isKubeSync({ process, slow }: Pick<ProcessReport, 'process' | 'slow'>): boolean {
@@ -99,12 +86,9 @@ export function evidenceViews(services: readonly Service[]): readonly ServiceEvi
     .map(({ process, loads, requestsPerMinute, routes }) => ({ process, loads, requestsPerMinute, routes }))
 }
 
-/** Returns the most requests within three minutes of the last day. An older agent reports only whether it had any. */
-export function peakOf(report: ServiceReport, wallMs: number): number {
-  const { traffic, idleSinceMs = wallMs } = report
-  if (traffic !== undefined) return wallMs - traffic.peakAtMs > TRAFFIC_MEMORY_MS ? 0 : traffic.peak
-  const hasCounted = !['unsupported', 'uncounted', 'unknown'].includes(coverageOf(report))
-  return hasCounted && wallMs - idleSinceMs <= TRAFFIC_MEMORY_MS ? Infinity : 0
+/** Returns the most requests within three minutes of the last day. */
+export function peakOf({ traffic = NO_TRAFFIC }: ServiceReport, wallMs: number): number {
+  return wallMs - traffic.peakAtMs > TRAFFIC_MEMORY_MS ? 0 : traffic.peak
 }
 
 /** Returns the mean number of requests within three minutes, in the busiest hour of the last day. */

@@ -155,7 +155,7 @@ function withoutNodes({ view, group }: GroupFacts): Verdict {
   }
 }
 
-/** An agent that is too old to name its processes still counts them. */
+/** A stored report may have only the number of processes. */
 export function hasProcesses({ services, online }: Fleet): boolean {
   return services.length > 0 || online.some(({ known, processes }) => known === undefined && processes > 0)
 }

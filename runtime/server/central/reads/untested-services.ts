@@ -44,7 +44,7 @@ export function untestedServices(
         }))
       : [],
   )
-  const weak = listedServices(group, surveyServices(view, nodes))
+  const weak = listedServices(group, surveyServices(nodes))
     .filter(({ reports }) => reports.some(({ sinceMs }) => sinceMs <= untilMs))
     .map(({ process, loads }) => ({ loads, text: `${visibleText(process)} in ${name}` }))
   return [...weak, ...idle]
