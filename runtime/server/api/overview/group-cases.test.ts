@@ -23,7 +23,12 @@ test('a live node that stays on another revision has diverged', t => {
 })
 
 test('a rejection outranks a waiting rollout, and a freeze is not reported per group', t => {
-  const rollout = { revision: 5, job: 'j', needsPerson: true, counts: { rejected: 1 } }
+  const rollout = {
+    revision: 5,
+    job: 'j',
+    needsPerson: true,
+    counts: { rejected: 1, has: 2, applied: 2, programs: 3 },
+  }
   const statuses = [{ subject: 'rollout', needsPerson: true, actions: ['promote', 'pause', 'abort'] }]
   const waiting = { statuses, state: 'rolling', candidate: { revision: 5 }, rollout }
   t.like(caseOf(waiting, { progress: { revision: 5, phase: 'rejected', reason: 'billing: too much' } }), {
