@@ -19,6 +19,7 @@ import { normalizeSource, fenceProblem } from './normalize-source.ts'
 import { documentsIn } from './documents-in.ts'
 import { isCode, machineAsDocument, machineInCode } from './machine-in-code.ts'
 import type { YamlWarning, ReadDocument } from './read-document.ts'
+import { withCurrentNames } from './former-names.ts'
 import { readJson } from './read-json.ts'
 import { type Findings, type ReadValue, toJson } from './to-json.ts'
 import { stepsOf } from './json-pointer.ts'
@@ -54,7 +55,9 @@ export function readDocuments(source: ManifestSource, onProblem: OnProblem): Rea
   const pasted = { ...typed, text }
   const json = readJson(text)
   const found = json === undefined ? readYaml(pasted, onProblem) : [jsonDocument(pasted, json)]
-  return found.flatMap(documentsIn).map(one => machineAsDocument(one, source.file))
+  const documents = found.flatMap(documentsIn).map(one => machineAsDocument(one, source.file))
+  if (source.wasAccepted !== true) return documents
+  return documents.map(one => ({ ...one, value: withCurrentNames(one.value) }))
 }
 
 /** Reads a YAML file that belongs to another program. Accepts anything that JSON can represent. */
