@@ -45,7 +45,6 @@ export type RouteSuccess = wire.Of<typeof routeSuccessShape>
 /** What one node knows about a route. */
 const routeReportShape = wire.struct({
   ...routeKeyShape.fields,
-  lastSuccess: wire.optional(routeSuccessShape),
   /** The last success that is not in `since`. */
   cleared: wire.optional(routeSuccessShape),
   /** A day of the answers that are not in `since`. */
@@ -80,7 +79,7 @@ const processRequestsShape = wire.struct({
   isBursty: wire.flag,
   /** An instance counts from an access log. Only a node with the candidate reports that. */
   fromLog: wire.flag,
-  /** Omitted if the process sends no durations, and by agents up to release 0.7.0. */
+  /** Omitted if the process sends no durations. */
   durations: wire.optional(processDurationsShape),
 })
 export type ProcessRequests = wire.Of<typeof processRequestsShape>

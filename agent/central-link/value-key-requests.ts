@@ -2,7 +2,7 @@ import type { ValueKeysMessage } from '../../runtime/network/links/protocol.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 
-/** A timeout is needed because an older central ignores the request. */
+/** A link can stall without closing. */
 const RESPONSE_MS_MAX = 10_000
 
 /** Pending requests for value keys. Central responds to each request on a link once, in order. */

@@ -6,7 +6,7 @@ import type { SimulationOptions } from './simulation-options.ts'
 
 const REGIONS = ['eu', 'us', 'ap']
 const SELECTOR = { region: 'eu' }
-/** On average, one in this many nodes has no process for a group, can be relabelled, or runs an older agent. */
+/** On average, one in this many nodes has no process for a group, or can be relabelled. */
 const SPECIAL_ONE_IN = 5
 
 /** Draws a cluster that uses the run's features. Each group and each node has its own random stream. */

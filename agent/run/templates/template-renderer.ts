@@ -12,7 +12,6 @@ export interface TemplateRendererOptions {
   readonly clock?: Clock
 }
 
-/** An older agent reports no labels. */
 interface NodeInfo {
   readonly name: unknown
   readonly labels?: unknown

@@ -65,7 +65,7 @@ export interface Task {
   readonly lease: number
   /** `preview` plans on a copy and has no side effects. `watch` waits for the merge of a pushed branch. */
   readonly do: 'plan' | 'apply' | 'preview' | 'watch'
-  /** Marks a `preview` as a drift check, which yields to other tasks. Older runners treat it as a normal preview. */
+  /** Marks a `preview` as a drift check, which yields to other tasks. */
   readonly isLook?: true
   /** For `apply` and `watch`, the task that created the plan. */
   readonly planTask: string | null

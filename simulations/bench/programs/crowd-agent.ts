@@ -124,6 +124,8 @@ export class CrowdAgent implements LinkHandler {
       platform: PLATFORM,
       version: 'bench',
       history: null,
+      // A baseline of an earlier release polls only such agents.
+      requests: true,
     })
   }
 
