@@ -152,7 +152,7 @@ function declareUndo(rollout: CliCommand): void {
     .command('undo')
     .summary('roll back to an earlier revision')
     .description(
-      'Roll back one group to an earlier revision. To undo a change in every group and in its ConfigSets, use `konor job undo ID` instead. During a rollout, this command only stops the candidate, and names the revision that still runs. Otherwise the rollback is a new revision with the earlier content. As with kubectl, a second undo reverts the first. Use --to for an older revision. Do not run this after an automatic rollback: it would revert the last good change.',
+      'Roll back one group to an earlier revision. To undo a change in every group and in its ConfigSets, use `konor job undo ID` instead. During a rollout, this command only stops the candidate, and names the revision that still runs. Otherwise the rollback is a new revision with the earlier content. As with kubectl, a second undo reverts the first. Use --to for an older revision. After an automatic rollback it needs --to, because it would revert the last good change.',
     )
     .argument('<group>', GROUP_OR_PATH)
     .option('--to <revision>', 'revision to restore (default: the previous revision)')

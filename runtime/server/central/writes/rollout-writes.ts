@@ -88,7 +88,7 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
     async undoTarget(group, principal, chosen) {
       const found = await withBlobs(leader, preparation => {
         const { committed, candidate, previous } = contextOf(groupRecord(leader, group))
-        if (typeof chosen !== 'number') refuseDefaultRollback(preparation.view, group)
+        if (typeof chosen !== 'number') refuseDefaultTarget(preparation, group)
         const to =
           chosen ?? undoTarget(preparation, group) ?? (candidate ? committed : previous)?.revision ?? null
         return { to, warnings: rollbackWarnings(preparation.view, principal, group, to) }
@@ -113,7 +113,7 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       const accepted = await submitJob(context, submission, preparation => {
         const to = toRevision ?? undoTarget(preparation, group) ?? null
         if (to === null) refuseFirstRevisionUndo(preparation.view, group)
-        if (typeof toRevision !== 'number') refuseDefaultRollback(preparation.view, group)
+        if (typeof toRevision !== 'number') refuseDefaultTarget(preparation, group)
         refuseUndecryptable(preparation, group, to)
         warnings = rollbackWarnings(preparation.view, caller.principal, group, to)
         return { input: inputOf(caller, 'rollback', { ...body, to }) }
@@ -232,6 +232,23 @@ function undoTarget(preparation: Preparation, group: string): Revision | undefin
   if (other !== undefined) return other.revision
   const message = `nothing to roll back to: group ${group} has no earlier revision with different values`
   throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { group } })
+}
+
+/** After an automatic rollback, the bad change is already gone. The default target would revert a good one. */
+function refuseDefaultTarget(preparation: Preparation, group: string): void {
+  refuseDefaultRollback(preparation.view, group)
+  const { revisions = [], committed, previous } = groupNamed(preparation.view, group) ?? {}
+  const latest = revisions.find(({ kind }) => kind !== 'restore')
+  if (latest?.outcome !== 'rolled-back' || !committed || !previous) return
+  const to = undoTarget(preparation, group) ?? previous.revision
+  throw new KonorError(
+    'KONOR_ENGINE_NOT_POSSIBLE',
+    `the policy of group ${group} has already rolled back its latest change, revision ${latest.revision}`,
+    {
+      details: { group, to },
+      help: `To discard that change, run \`konor job undo ${latest.job}\`. To also revert the change before it, run \`konor rollout undo ${group} --to ${to}\`.`,
+    },
+  )
 }
 
 function hasSameValues(preparation: Preparation, one: GroupRevision, other: GroupRevision): boolean {
