@@ -45,6 +45,8 @@ export interface RequestContext extends RequestDraft {
   readonly authors: readonly string[]
   readonly approvals: readonly Approval[]
   readonly reason: string | null
+  /** Its content was edited after a submission, so a reviewer may have read another one. */
+  readonly isEditedLate?: true
   /** The job that published the request. */
   readonly job: string | null
   /** The `request/ID` or `job/ID` that withdrew the request. */
@@ -64,7 +66,7 @@ type Approved = Pick<Approval, 'digest'> & { readonly instead: readonly string[]
  * `isAsWritten` means that the sender submits without editing. The content may still differ, because central seals
  * values with the newest key.
  */
-type Edited = RequestDraft & { readonly title?: string; readonly isAsWritten?: true }
+type Edited = RequestDraft & { readonly title?: string; readonly isAsWritten?: true; readonly isLate?: true }
 
 const announce = (as: OutputNames['request']) => ({ type: 'announce', params: { as } }) as const
 const SUBMIT = { target: 'pending-review', actions: ['replaceContent', 'replyToCaller'] } as const
@@ -235,6 +237,7 @@ export const requestStatechart = defineStatechart<RequestContext>()({
         problems,
         title: title ?? before.title,
         authors: authors.includes(by) || isAsWritten ? authors : [...authors, by],
+        ...(how.isLate && { isEditedLate: how.isLate }),
         approvals: [],
         reason: null,
         changedAtMs: at.wallMs,

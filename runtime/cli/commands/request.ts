@@ -225,7 +225,7 @@ function declareSteps(request: CliCommand): void {
     if (step === 'approve')
       command.option(
         '--review <digest>',
-        'fail if the request has changed since konor request show printed this digest',
+        'fail if the request has changed since konor request show printed this digest (required if the request was edited after its submission)',
       )
   }
 }

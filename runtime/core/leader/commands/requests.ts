@@ -66,6 +66,8 @@ export interface RequestStepBody extends Withdrawals {
   readonly manifests?: readonly ManifestRecord[]
   /** For `create`: an admin's draft may use the reserve for break-glass. Since fold version 31. */
   readonly isEmergency?: true
+  /** For `edit`: the request has left its first draft. Since fold version 36. */
+  readonly isLate?: true
   readonly reason?: string
   readonly idempotency?: Idempotency | null
   /** The plan being approved, or the plan that the request had when it became stale. */
@@ -123,6 +125,7 @@ export const requestCommand: CommandHandler<RequestStepBody> = idempotent((view,
     ...notificationFields(view, [before, wording]),
     ...(body.title === undefined ? {} : { title: body.title }),
     ...contentFields(view, wording),
+    ...(body.isLate && { isLate: body.isLate }),
     ...(step === 'submit' && position.foldVersion >= SINCE.requestsReviewedAsWritten
       ? { isAsWritten: true as const }
       : {}),

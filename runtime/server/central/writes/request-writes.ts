@@ -44,7 +44,8 @@ import type { JobView } from '../../../core/contract/job-views.ts'
 import { editWarnings } from './edit-warnings.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import { isSubmitted, submittedReview } from '../../../core/leader/prepare/review/reviewed-state.ts'
-import { refuseChangedReview } from '../../../core/leader/prepare/review/review-digest.ts'
+import { stateText } from '../reads/lookup.ts'
+import { refuseChangedReview, refuseUnseenEdit } from '../../../core/leader/prepare/review/review-digest.ts'
 import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
 import { parseDraft } from './request-sources.ts'
 import { contentDiff, implausibleDraftWarnings } from './request-diff.ts'
@@ -81,7 +82,8 @@ export function requestWrites(context: WritesContext): RequestWrites {
       const edit = { step: 'edit', id, ...(title === undefined ? {} : { title }) } as const
       const draft = await propose(context, caller, preparation => {
         refuseEditOfPipeline(preparation, id, caller)
-        return { ...edit, ...compileDraft(preparation, read, caller, content) }
+        const isLate = stateText(requestNamed(preparation, id)) !== 'draft'
+        return { ...edit, ...(isLate && { isLate }), ...compileDraft(preparation, read, caller, content) }
       })
       return withDraftWarnings(context, read, content, caller, draft)
     },
@@ -92,6 +94,9 @@ export function requestWrites(context: WritesContext): RequestWrites {
         const found = requestNamed(preparation, id)
         refuseChangedReview(contextOf(found), review)
         if (step === 'approve') refuseOutdatedApproval(preparation, read, found, caller)
+        const mayApprove = (): boolean =>
+          stepBlockers(preparation.view, caller.principal, id).approve === undefined
+        if (step === 'approve' && review === undefined && mayApprove()) refuseUnseenEdit(contextOf(found))
         // The fold rejects a caller that may not submit the request. Do not reveal its problems here.
         const isDenied = stepBlockers(preparation.view, caller.principal, id).submit !== undefined
         if (step !== 'submit' || isDone(found) || isDenied) return { step, id, ...stepFields }

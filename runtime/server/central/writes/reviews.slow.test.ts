@@ -243,3 +243,18 @@ test("an approval without a review still covers exactly its plan's digest", asyn
   await t.throwsAsync(publish(outdated), STALE)
   await publish(await stored())
 })
+
+test('a request that was edited after its submission needs the digest of a review', async t => {
+  const { writes } = await startReviews(t)
+  const { id } = await writes.createRequest(edit({ limit: 1 }), ROOT)
+  await writes.editRequest(id, edit({ limit: 2 }), ROOT)
+  await writes.stepRequest(id, 'submit', {}, ROOT)
+  t.like(await writes.stepRequest(id, 'approve', {}, REVIEWER), { state: 'approved' })
+  const { review } = await writes.editRequest(id, edit({ limit: 9999 }), ROOT)
+  await t.throwsAsync(writes.stepRequest(id, 'approve', {}, REVIEWER), {
+    message: /edited after its submission/,
+  })
+  t.like(await writes.stepRequest(id, 'approve', { ...(review && { review }) }, REVIEWER), {
+    state: 'approved',
+  })
+})

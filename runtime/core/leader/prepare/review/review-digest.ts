@@ -15,3 +15,11 @@ export function refuseChangedReview(request: RequestContext, expected: Digest | 
     help: `Review it again with \`konor request show ${request.id}\`.`,
   })
 }
+
+/** Throws `KONOR_ENGINE_PLAN_MOVED` if an approval without a digest could cover an edit that its reviewer never saw. */
+export function refuseUnseenEdit({ id, isEditedLate }: RequestContext): void {
+  if (isEditedLate === undefined) return
+  throw new KonorError('KONOR_ENGINE_PLAN_MOVED', `request ${id} was edited after its submission`, {
+    help: `Review it with \`konor request show ${id}\`, which prints the command with --review.`,
+  })
+}
