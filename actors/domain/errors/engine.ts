@@ -47,7 +47,7 @@ export const engineErrors = errorTable({
     status: 422,
     exit: 2,
     retryable: false,
-    title: 'The size of a value changes by more than its schema allows',
+    title: 'A value becomes empty, stops parsing, or changes its size by more than its schema allows',
     help: 'Nothing was changed. Check the program that generated the value. If the jump is intended, repeat the write with `--allow-jump KEY`, or with `?allowJump=KEY` in the API.',
   },
   KONOR_ENGINE_PLAN_MOVED: {

@@ -4,6 +4,9 @@ import { visit as visitJson } from 'jsonc-parser'
 import { parse as parseToml, TomlError } from 'smol-toml'
 import { Composer, type Document, isAlias, isMap, isScalar, Parser, visit as visitYaml } from 'yaml'
 
+/** A longer text would only use up the sandbox's time. */
+export const PARSED_LENGTH_MAX = 1024 * 1024
+
 export interface Syntax {
   readonly name: string
   /** Returns the line of the first error, or undefined if the text parses. Throws if it is nested too deeply. */

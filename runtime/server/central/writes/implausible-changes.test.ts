@@ -15,7 +15,13 @@ const lines = (count: number): string => 'host\r\n'.repeat(count)
 const list = (count: number): number[] => Array.from({ length: count }, (_, at) => at)
 const keys = (count: number, value: CborValue = 1, suffix = ''): Values =>
   Object.fromEntries(list(count).map(at => [`k${at}${suffix}`, value]))
-const edit = (set: Values, remove: string[] = []) => ({ path: '/dev', set, remove })
+/** It allows every jump, so that the write returns its warnings. */
+const edit = (set: Values, remove: string[] = []) => ({
+  path: '/dev',
+  set,
+  remove,
+  allowJump: Object.keys(set),
+})
 
 function found({ warnings = [] }: { readonly warnings?: readonly string[] }): readonly string[] {
   return warnings.filter(text => /shrinks|grows|no longer parse|not checked|are shown/.test(text))
@@ -34,21 +40,25 @@ test('every preview and write names both sizes and the line, once', async t => {
   const sources = [
     { file: 'dev.yaml', text: manifests(`ConfigSet /dev { entries: ${JSON.stringify(bad)} }`) },
   ]
-  const content = { changes: [edit(bad)], sources: [] }
-  const promotion = { from: '/staging', to: '/dev', keys: Object.keys(bad) }
+  const allowJump = Object.keys(bad)
+  const content = { changes: [edit(bad)], sources: [], allowJump }
+  const promotion = { from: '/staging', to: '/dev', keys: allowJump, allowJump }
   const ways: Record<string, (writes: Pipeline['writes']) => Promise<Parameters<typeof found>[0]>> = {
-    diff: async writes => (await writes.dryRun(sources, {}, ADMIN)).diff,
-    apply: writes => writes.apply(sources, {}, ADMIN),
+    diff: async writes => (await writes.dryRun(sources, { allowJump }, ADMIN)).diff,
+    apply: writes => writes.apply(sources, { allowJump }, ADMIN),
     previewEntries: writes => writes.previewEntries(edit(bad), ADMIN),
     set: writes => writes.changeEntries(edit(bad), ADMIN),
     urgent: writes => writes.changeEntries({ ...edit(bad), urgent: true }, { ...ADMIN, message: 'why' }),
-    import: writes => writes.importEntries([edit(bad)], ADMIN),
+    import: writes => writes.importEntries([edit(bad)], ADMIN, { allowJump }),
     previewPromotion: writes => writes.previewPromotion(promotion, ADMIN),
     promote: async writes => Object.values(await writes.promote(promotion, ADMIN))[0] ?? {},
     previewRequest: writes => writes.previewRequest(content, ADMIN),
     createRequest: writes => writes.createRequest(content, ADMIN),
     review: async writes =>
-      writes.requestDiff((await writes.createRequest({ changes: [], sources }, ADMIN)).id, ADMIN.principal),
+      writes.requestDiff(
+        (await writes.createRequest({ changes: [], sources, allowJump }, ADMIN)).id,
+        ADMIN.principal,
+      ),
   }
   for (const [name, way] of Object.entries(ways)) {
     const pipeline = await startWith(t, good)
@@ -80,6 +90,31 @@ test('a value of at least 20 lines, elements or keys warns when it halves or dou
     '/dev: list shrinks from 40 elements to 1 line',
   ])
   t.deepEqual(await preview({}, ['text']), ['/dev: text shrinks from 20 lines to 0'])
+})
+
+test('a large value that becomes empty, and a text that stops parsing, need --allow-jump', async t => {
+  const minified = JSON.stringify(list(5_000))
+  const good = {
+    text: lines(20),
+    list: list(20),
+    minified,
+    small: lines(19),
+    'a.yaml': 'a: 1',
+    gone: list(20),
+  }
+  const { writes } = await startWith(t, good)
+  const write = (set: Values, more = {}) =>
+    writes.changeEntries({ ...edit(set), allowJump: [], ...more }, { ...ADMIN, message: 'why' })
+  for (const [set, message] of [
+    [{ text: '\n' }, /^text in \/dev shrinks from 20 lines to 0\. .* --allow-jump text$/],
+    [{ list: null }, /20 elements to 0/],
+    [{ minified: '[]\n' }, /5,000 elements to 0/],
+    [{ 'a.yaml': 'a: [' }, /^a\.yaml in \/dev no longer parses as YAML/],
+  ] as const)
+    await t.throwsAsync(write(set), { code: 'KONOR_ENGINE_SIZE_JUMP', message })
+  await write({ small: '', text: lines(1) }, { remove: ['gone'] })
+  await write({ list: [] }, { urgent: true })
+  await write({ minified: '[]' }, { allowJump: ['minified'] })
 })
 
 test('a ConfigSet warns when it halves, doubles or is deleted', async t => {
@@ -128,7 +163,8 @@ test('an undo, a revert and the edit after a rollback do not warn', async t => {
 test('after a rollback, a change is compared with the values that the groups run', async t => {
   const pipeline = await startWith(t, { list: lines(100), 'app.json': '{}' })
   const { writes } = pipeline
-  await pipeline.set('/dev', { list: '', 'app.json': '{' })
+  await writes.changeEntries(edit({ list: '', 'app.json': '{' }), ADMIN)
+  await pipeline.core.quiet()
   await pipeline.reject('dev')
   await pipeline.accept('dev')
   t.deepEqual(found(await writes.previewEntries(edit({ list: lines(3), 'app.json': '[' }), ADMIN)), [
@@ -151,7 +187,7 @@ test("a pipeline's rejected value warns only if the apply offers it again", asyn
   ]
   await pipeline.writes.apply(files({ list: list(100) }), {}, ADMIN)
   await pipeline.accept('dev')
-  await pipeline.writes.apply(files({ list: [] }), {}, ADMIN)
+  await pipeline.writes.apply(files({ list: [] }), { allowJump: ['list'] }, ADMIN)
   await pipeline.reject('dev')
   await pipeline.accept('dev')
   const preview = async (entries: Values, options: ApplyOptions) =>
@@ -160,7 +196,9 @@ test("a pipeline's rejected value warns only if the apply offers it again", asyn
   t.deepEqual(await preview({ list: [] }, skipping), [])
   t.deepEqual(await preview({ list: [], other: 1 }, skipping), [])
   t.deepEqual(await preview({ list: [1] }, skipping), ['/dev: list shrinks from 100 elements to 1'])
-  t.deepEqual(await preview({ list: [] }, {}), ['/dev: list shrinks from 100 elements to 0'])
+  t.deepEqual(await preview({ list: [] }, { allowJump: ['list'] }), [
+    '/dev: list shrinks from 100 elements to 0',
+  ])
 })
 
 test("a parse does not take the caller's turn in the sandbox", async t => {

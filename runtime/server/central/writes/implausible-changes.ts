@@ -16,7 +16,12 @@ import { canonicalForm, mapInBlob } from '../../../core/manifest/canonical-entri
 import { changedKeys } from '../../../core/manifest/edit-entries.ts'
 import { type EvaluateAsync, INLINE_EVALUATOR } from '../../../core/manifest/evaluation.ts'
 import type { Entries, ManifestDocument } from '../../../core/manifest/manifest-document.ts'
-import { type ChangedText, type NewSyntaxError, syntaxOf } from '../../../core/manifest/syntax-errors.ts'
+import {
+  type ChangedText,
+  type NewSyntaxError,
+  PARSED_LENGTH_MAX,
+  syntaxOf,
+} from '../../../core/manifest/syntax-errors.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../../core/planner/observed.ts'
 import { yieldToEventLoop } from './refuse-refuted.ts'
 import type { DeferredWarnings } from './returning-values.ts'
@@ -24,8 +29,6 @@ import { type ChangedSet, type SizeJump, sizeJumps } from './size-jumps.ts'
 
 /** Maximum warnings about sizes, and about syntax. The rest are counted. */
 const WARNINGS_MAX = 10
-/** A longer text would only use up the sandbox's time. */
-const TEXT_LENGTH_MAX = 1024 * 1024
 /** The bytes of entries that are compared before other writes get a turn. */
 const SLICE_BYTES = 1024 * 1024
 /** An owner has one task in the sandbox at a time. In the caller's turn, a slow parse would delay its mitigation. */
@@ -154,7 +157,7 @@ class Findings {
   }
 
   async #parse(input: ChangedText): Promise<NewSyntaxError | undefined> {
-    if (input.after.length > TEXT_LENGTH_MAX) return undefined
+    if (input.after.length > PARSED_LENGTH_MAX) return undefined
     const found = await this.#evaluate?.({ kind: 'syntax', input }).catch(ignoreFault)
     if (found === undefined) this.#evaluate = undefined
     return found

@@ -1,13 +1,15 @@
 // Finds the values and ConfigSets that become empty, halve or double.
 
 import { valueIn } from '../../../core/leader/committed-values.ts'
-import { sizeChangeText, sizeOf, type ValueSize } from '../../../core/leader/prepare/checks/value-size.ts'
+import {
+  SIZE_MIN,
+  sizeChangeText,
+  sizeOf,
+  type ValueSize,
+} from '../../../core/leader/prepare/checks/value-size.ts'
 import { canonicalBytes } from '../../../core/manifest/canonical-entries.ts'
 import { countKeys } from '../../../core/manifest/edit-entries.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
-
-/** Smaller values often double or halve on purpose. */
-const SIZE_MIN = 20
 
 export interface ChangedSet {
   readonly path: string

@@ -36,7 +36,7 @@ test('the limit is inclusive, and counts from the newest version', async t => {
     details: { allowJump: ['ips'] },
   })
   t.is((await root('GET', 'config/edge/app/')).body.version, 1)
-  for (const length of [75, 57]) t.like(await set({ ips: list(length), other: [] }), OK)
+  for (const length of [75, 57]) t.like(await set({ ips: list(length), other: [1] }), OK)
   const imported = { changes: [{ path: '/edge/app', set: { ips: [1] } }] }
   t.is((await root('POST', 'import', imported)).body.code, JUMP)
   t.is((await root('POST', 'import?allowJump=ips', imported)).status, 202)

@@ -1,4 +1,5 @@
-// Enforces `x-confman-max-change`. Only a write runs this check, so the gate never fails a queued job because of it.
+// Enforces `x-confman-max-change`, and refuses broken values. Only a write runs this check, so the gate never fails a
+// queued job because of it.
 
 import { type CborValue, isCborMap } from '../../../../../actors/domain/canonical/cbor-value.ts'
 import { KonorError } from '../../../../../actors/domain/errors/konor-error.ts'
@@ -21,6 +22,7 @@ import { groupsLayering } from '../../state-queries.ts'
 import { agreedBaseline, baselineOf } from '../versions/baseline.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
 import type { PathRequest } from '../versions/edited-set.ts'
+import { emptiedText, unparsedText } from './broken-values.ts'
 import { sizeChangeText, sizeOf, type ValueSize } from './value-size.ts'
 import { mitigationOfRevision } from '../../mitigation.ts'
 
@@ -42,12 +44,15 @@ interface Write {
   readonly lastManifest: (path: string) => Entries | undefined
 }
 
-/** A changed value that has a limit. Without steps, it is the whole ConfigSet. */
-interface Limited {
+/** Without steps, it is the whole ConfigSet. */
+interface Changed {
   readonly steps: readonly string[]
-  readonly percent: number
   readonly before: CborValue | undefined
   readonly after: CborValue | undefined
+}
+
+interface Limited extends Changed {
+  readonly percent: number
 }
 
 interface Jump {
@@ -107,25 +112,51 @@ function jumpsIn(
   write: Write,
   { path, entries }: ConfigSetDocument,
 ): readonly Jump[] {
-  const found = schemaFor(preparation.view, path, write.declared)
-  if (found === undefined || !hasChangeLimit(found.schema)) return []
   const head = declaredSet(preparation, path)
   if (head.deleted) return []
-  const { schema } = found
   // An edit starts from the running values, so its other keys can differ from a head that was rolled back.
   const edit = write.pathRequests.find(one => one.path === path)?.edit
   const keys = edit ? [...edit.set, ...edit.remove] : [...changedKeys(head.entries, entries)]
   // The head can still have a value that was rolled back.
   const baseline = agreedBaseline(() => baselineOf(preparation, path, {})) ?? head.entries
-  const limited = withinTime(CHECK_MS_MAX, () =>
-    limitedValues(schema, [schema], { steps: [], before: baseline, after: entries }, keys),
-  )
+  const whole = { steps: [], before: baseline, after: entries }
+  const { jumps, limitedKeys } = schemaJumps(preparation, write, path, whole, keys)
+  const broken = keys.flatMap((key): Jump | [] => {
+    const [before, after] = [valueIn(baseline, key), valueIn(entries, key)]
+    if (before === undefined || after === undefined) return []
+    const text =
+      (limitedKeys.has(key) ? undefined : emptiedText(before, after)) ??
+      unparsedText(preparation.evaluate, key, before, after)
+    const value = { steps: [key], before, after }
+    if (
+      text === undefined ||
+      isResubmitted(write, path, value) ||
+      wasCommitted(preparation, path, value, true)
+    )
+      return []
+    return { name: key, text: `${key} in ${path} ${text}` }
+  })
+  return [...jumps, ...broken]
+}
+
+/** A Schema's limit for a key replaces the default one. */
+function schemaJumps(
+  preparation: Preparation,
+  write: Write,
+  path: string,
+  whole: Changed,
+  keys: readonly string[],
+): { readonly jumps: readonly Jump[]; readonly limitedKeys: ReadonlySet<string> } {
+  const found = schemaFor(preparation.view, path, write.declared)
+  if (found === undefined || !hasChangeLimit(found.schema)) return { jumps: [], limitedKeys: new Set() }
+  const { schema } = found
+  const limited = withinTime(CHECK_MS_MAX, () => limitedValues(schema, [schema], whole, keys))
   if (limited === undefined)
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
       `schema ${found.at} takes too long: check it for a slow pattern`,
     )
-  return limited.flatMap(one => {
+  const jumps = limited.flatMap(one => {
     const { steps, percent } = one
     const [before, after] = longLineSizes(one) ?? [measure(one.before, steps), measure(one.after, steps)]
     if (before === undefined || after === undefined) return []
@@ -138,13 +169,14 @@ function jumpsIn(
       text: `${subject} ${sizeChangeText(before, after)}, but schema ${found.at} has ${MAX_CHANGE}: ${percent}%`,
     }
   })
+  return { jumps, limitedKeys: new Set(limited.flatMap(({ steps }) => (steps.length === 1 ? steps : []))) }
 }
 
 /** Visits only the members that existed before, because a first value is exempt. */
 function limitedValues(
   root: Schema,
   nodes: readonly unknown[],
-  value: Omit<Limited, 'percent'>,
+  value: Changed,
   keys?: readonly string[],
 ): readonly Limited[] {
   const { steps, before, after } = value
@@ -188,7 +220,7 @@ function valueAt(value: CborValue | undefined, steps: readonly string[]): CborVa
  * Most lists were empty once. An empty value therefore counts only while a group still runs it.
  * A value that an undo removed does not count, because a broken generator writes it again.
  */
-function wasCommitted(preparation: Preparation, path: string, limited: Limited, isEmpty: boolean): boolean {
+function wasCommitted(preparation: Preparation, path: string, limited: Changed, isEmpty: boolean): boolean {
   const groups = groupsLayering(preparation.view, path)
   const histories = (isEmpty ? [] : groups).map(({ revisions }) =>
     revisions.filter(({ outcome }) => outcome === 'committed'),
@@ -218,12 +250,12 @@ function distinctPins(pins: readonly Pin[]): readonly Pin[] {
 }
 
 /** A merge that repeats a value of the last manifest retries that value, which has passed this check. */
-function isResubmitted({ request, lastManifest }: Write, path: string, limited: Limited): boolean {
+function isResubmitted({ request, lastManifest }: Write, path: string, limited: Changed): boolean {
   const last = request.options.keepEdits === true ? lastManifest(path) : undefined
   return last !== undefined && hasValue(last, limited)
 }
 
-function hasValue(entries: Entries, { steps, after }: Limited): boolean {
+function hasValue(entries: Entries, { steps, after }: Changed): boolean {
   const value = valueAt(entries, steps)
   return value === undefined || after === undefined ? value === after : sameValue(value, after)
 }

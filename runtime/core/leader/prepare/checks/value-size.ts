@@ -3,6 +3,9 @@
 import type { CborValue } from '../../../../../actors/domain/canonical/cbor-value.ts'
 import { isMergeable } from '../../../planner/resolve-bundle.ts'
 
+/** Smaller values often double, halve or become empty on purpose. */
+export const SIZE_MIN = 20
+
 export interface ValueSize {
   readonly count: number
   /** Absent for a missing or null value, which is empty in any unit. */
