@@ -64,7 +64,7 @@ test('an agent joins with a token and a process applies a revision, over a real 
   const agent = await start({ tokens: [central.token('web')] })
   await pollUntil('central welcomed it', () => agent.link === 'up')
   t.is(agent.node, 'n1')
-  const client = await connect({ group: 'web', process: 'billing', socket: agent.socketPath })
+  const client = await connect({ group: 'web', process: 'billing', socket: agent.socketPath, require: false })
   t.teardown(() => client.close())
   const seen: unknown[] = []
   client.onChange(({ next }) => void seen.push(next.values))

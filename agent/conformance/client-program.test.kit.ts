@@ -57,6 +57,10 @@ export class ClientProgram {
     return this.#nextLine(pollOptions)
   }
 
+  get stderr(): string {
+    return this.#child.stderr
+  }
+
   get pid(): number {
     return this.#child.pid
   }

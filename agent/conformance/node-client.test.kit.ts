@@ -7,8 +7,14 @@ import { type Change, connect } from '../sdk/index.ts'
 const [group = '', process_ = ''] = process.argv.slice(2)
 let reads = 0
 const options =
-  process_ === 'with-secrets' ? { connectTimeoutMs: 60_000, resolveSecret } : { connectTimeoutMs: 500 }
-const konor = await connect({ group, process: process_, settleMs: 100, ...options })
+  process_ === 'with-secrets'
+    ? { connectTimeoutMs: 60_000, resolveSecret }
+    : { require: false, connectTimeoutMs: 500 }
+const konor = await connect({
+  group,
+  process: process_,
+  ...(process_ !== 'plain' && { settleMs: 100, ...options }),
+})
 let lastChange: Change | undefined
 const turns: string[] = []
 let awaitTurn: (() => void) | undefined

@@ -15,6 +15,7 @@ import {
   stateWith,
 } from './scripted-agent.test.kit.ts'
 import { failsOnFirstSecret, resolvesSecrets } from './secret-scenario.test.kit.ts'
+import { START_SCENARIOS } from './start-scenarios.test.kit.ts'
 
 export type ConformanceScenario = (t: ExecutionContext, language: Language) => Promise<void>
 
@@ -49,7 +50,8 @@ export const CONFORMANCE_SCENARIOS: Readonly<Record<string, ConformanceScenario>
   'reports changes of its health, again after a reconnect, and tolerates an older agent': reportsHealth,
   'counts requests by revision only while the agent asks, also behind a hung listener': countsRequests,
   'counts by route if the agent asks for that, and leaves room for names': countsRoutes,
-  'starts with defaults without an agent, then receives values': startsWithoutAgent,
+  ...START_SCENARIOS,
+  'starts without an agent if it opts out, then receives values': startsWithoutAgent,
   'follows an agent whose data was restored and then lost, regardless of its numbers':
     survivesActivationReset,
   'resolves secret references, masks them, and restores them on a rollback': resolvesSecrets,

@@ -40,8 +40,8 @@ type transport interface {
 
 // Connect registers the process for a group. All instances of a program share the process name.
 //
-// Connect waits two seconds for the agent. It then returns a client with an empty, stale snapshot that keeps
-// trying, unless [WithRequire] is set. ctx limits only this call. The client runs until [Client.Close].
+// Connect waits ten seconds for the group's values, and then fails, unless [WithoutRequire] is set or
+// KONOR_REQUIRE is false. ctx limits only this call. The client runs until [Client.Close].
 func Connect(ctx context.Context, group, process string, options ...Option) (*Client, error) {
 	feed := startFeed(newSettings(group, process, options))
 	client := &Client{core: feed.core, transport: feed}

@@ -10,6 +10,7 @@ var (
 	ErrUnreachable      = errors.New("the agent is unreachable")
 	ErrDenied           = errors.New("this user cannot access the agent's socket")
 	ErrGroupUnknown     = errors.New("the agent does not serve the group")
+	ErrNoRevision       = errors.New("the group has no revision on this node yet")
 	ErrSecretUnresolved = errors.New("cannot resolve the secret")
 	ErrInvalidValue     = errors.New("invalid value")
 	ErrListenerRunning  = errors.New("a listener is still running")

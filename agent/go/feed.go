@@ -17,6 +17,8 @@ import (
 const (
 	pauseMin = 100 * time.Millisecond
 	pauseMax = 5 * time.Second
+	// awaitedPauseMax applies while Connect waits, so that it does not miss an agent that starts in time.
+	awaitedPauseMax = 500 * time.Millisecond
 	// steadyTime is the age at which a connection resets the backoff.
 	steadyTime = 10 * time.Second
 	// silenceMax is the silence after which the client checks that the agent responds.
@@ -40,6 +42,9 @@ type feed struct {
 	// problem is why the last connection ended. It is nil after a successful hello.
 	problem     atomic.Pointer[error]
 	isResolving atomic.Bool
+	// hasNoRevision is set once the agent has sent a state without a revision.
+	hasNoRevision atomic.Bool
+	hasReturned   atomic.Bool
 	// first receives the result of Connect.
 	first   chan error
 	flushes chan chan struct{}
@@ -63,6 +68,7 @@ func startFeed(s settings) *feed {
 
 // await returns nil if the program may have its client, with or without values.
 func (f *feed) await(ctx context.Context) error {
+	defer f.hasReturned.Store(true)
 	for timeout := time.After(f.connectTimeout); ; {
 		select {
 		case err := <-f.first:
@@ -79,9 +85,15 @@ func (f *feed) await(ctx context.Context) error {
 		problem := fmt.Errorf("%w: it did not respond in time", ErrUnreachable)
 		if known := f.problem.Load(); known != nil {
 			problem = *known
+		} else if f.hasNoRevision.Load() {
+			problem = ErrNoRevision
 		}
-		if f.require || errors.Is(problem, ErrGroupUnknown) {
+		if errors.Is(problem, ErrGroupUnknown) {
 			return problem
+		}
+		if f.require {
+			return fmt.Errorf(`cannot read group %s from %s: %w. For local development, use "konor dev". `+
+				"To start without the values, pass WithoutRequire() or set KONOR_REQUIRE=false", f.group, f.socket, problem)
 		}
 		return nil
 	}
@@ -115,6 +127,9 @@ func (f *feed) run(ctx context.Context) {
 		}
 		if time.Since(began) > steadyTime {
 			limit = pauseMin
+		}
+		if !f.hasReturned.Load() {
+			limit = min(limit, awaitedPauseMax)
 		}
 		select {
 		case <-time.After(limit/10 + mathrand.N(limit*9/10)):
@@ -246,6 +261,10 @@ func (f *feed) take(ctx context.Context, conn *connection, source string, state 
 		f.core.change(next, timeout)
 	default:
 		f.core.greet(next, state.OwesAck)
+	}
+	if next.activation == 0 && f.require {
+		f.hasNoRevision.Store(true)
+		return nil
 	}
 	f.answerConnect(nil)
 	return nil

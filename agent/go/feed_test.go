@@ -71,7 +71,7 @@ func TestCloseLeavesNoGoroutinesOrFiles(t *testing.T) {
 		expect(t, konor.Close(), nil)
 		expect(t, konor.Close(), nil)
 		expect(t, (<-agent.requests)["op"], "bye")
-		expect(t, must(agent.connect(t, WithSocket(agent.path+"-none"), WithConnectTimeout(0))).Close(), nil)
+		expect(t, must(agent.connect(t, WithSocket(agent.path+"-none"), WithConnectTimeout(0), WithoutRequire())).Close(), nil)
 	}
 	// The fake agent's side of the last connection may still be open. The deadline only limits a hang.
 	for end := time.Now().Add(time.Minute); runtime.NumGoroutine() > goroutines || openFiles() > files; {
@@ -83,7 +83,7 @@ func TestCloseLeavesNoGoroutinesOrFiles(t *testing.T) {
 
 func TestConnectErrors(t *testing.T) {
 	agent := startAgent(t, values{"password": values{"$secret": "vault://a"}})
-	_, err := agent.connect(t, WithSocket(agent.path+"-none"), WithConnectTimeout(0), WithRequire())
+	_, err := agent.connect(t, WithSocket(agent.path+"-none"), WithConnectTimeout(0))
 	expect(t, errors.Is(err, ErrUnreachable), true)
 
 	_, err = agent.connect(t, WithSecretResolver(func(context.Context, string) (string, error) { panic("no") }))

@@ -22,12 +22,17 @@ type settings struct {
 // WithSocket sets the agent's socket. The default is KONOR_SOCKET, or else the agent's default path.
 func WithSocket(path string) Option { return func(s *settings) { s.socket = path } }
 
-// WithRequire makes Connect fail without an agent, for a program that cannot run with defaults.
+// WithRequire makes Connect fail without the group's values, even if KONOR_REQUIRE is false.
 func WithRequire() Option { return func(s *settings) { s.require = true } }
 
-// WithConnectTimeout sets how long Connect waits for the agent. The default is two seconds.
+// WithoutRequire lets the program start without the group's values. Connect then returns a client with an
+// empty, stale snapshot that keeps trying.
+func WithoutRequire() Option { return func(s *settings) { s.require = false } }
+
+// WithConnectTimeout sets how long Connect waits for the values. The default is ten seconds, or two with
+// [WithoutRequire].
 func WithConnectTimeout(timeout time.Duration) Option {
-	return func(s *settings) { s.connectTimeout = timeout }
+	return func(s *settings) { s.connectTimeout = max(timeout, 0) }
 }
 
 // WithSettle sets how long the process must run with its first values before they count as applied. The
@@ -44,9 +49,17 @@ func WithSecretResolver(resolver SecretResolver) Option {
 }
 
 func newSettings(group, process string, options []Option) settings {
-	s := settings{group: group, process: process, connectTimeout: 2 * time.Second, settle: time.Second}
+	const unset = -1
+	s := settings{group: group, process: process, connectTimeout: unset, settle: time.Second}
+	s.require = os.Getenv("KONOR_REQUIRE") != "false"
 	for _, option := range options {
 		option(&s)
+	}
+	if s.connectTimeout == unset {
+		s.connectTimeout = 2 * time.Second
+		if s.require {
+			s.connectTimeout = 10 * time.Second
+		}
 	}
 	if s.socket == "" {
 		s.socket = defaultSocket(os.Getenv, os.Getuid())

@@ -1,8 +1,10 @@
+import { join } from 'node:path'
 import * as flagd from '@openfeature/flagd-core'
 import { OpenFeature, ProviderEvents, ProviderStatus } from '@openfeature/server-sdk'
 import test from 'ava'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { RULE_CASES } from '../conformance/flags/rule-cases.test.kit.ts'
-import { type TestClient, createTestClient } from '../sdk/index.ts'
+import { type TestClient, connect, createTestClient } from '../sdk/index.ts'
 import { type FlagdLibrary, isCompatible } from './flagd-flag.ts'
 import { KonorProvider } from './konor-provider.ts'
 
@@ -31,6 +33,16 @@ test('keys resolve as flags, with reasons, errors and defaults', async t => {
     })
   konor.setStale(true)
   t.like(await client.getNumberDetails('limit', 1), { value: 10, reason: 'STALE' })
+})
+
+test('a client that started without values makes the provider not ready', async t => {
+  const socket = join(tempDir(t), 'none.sock')
+  const konor = await connect({ group: 'g', socket, require: false, connectTimeoutMs: 1 })
+  t.teardown(() => konor.close())
+  const ready = OpenFeature.setProviderAndWait(t.title, new KonorProvider(konor))
+  await t.throwsAsync(ready, { code: 'PROVIDER_NOT_READY' })
+  const details = await OpenFeature.getClient(t.title).getNumberDetails('limit', 1)
+  t.like(details, { value: 1, reason: 'ERROR', errorCode: 'PROVIDER_NOT_READY' })
 })
 
 /** An application's configuration type. */

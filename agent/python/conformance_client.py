@@ -33,7 +33,9 @@ def resolve_secret(reference: str) -> str:
 def options_of(process: str) -> dict[str, Any]:
     if process == "with-secrets":
         return {"connect_timeout": 60, "settle": 0.1, "resolve_secret": resolve_secret}
-    return {"connect_timeout": 0.5, "settle": 0.1}
+    if process == "plain":
+        return {}
+    return {"require": False, "connect_timeout": 0.5, "settle": 0.1}
 
 
 def refuse_before(change: Change) -> None:

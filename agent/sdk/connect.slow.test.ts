@@ -7,7 +7,13 @@ import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { type ServedGroups, serveGroups, socketPath } from '../socket/serve-groups.test.kit.ts'
 import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
 import { openAgentConnection, REQUESTS_WAITING_MAX } from './agent-connection.ts'
-import { type ConnectInternals, type ConnectOptions, type SocketClient, connectClient } from './connect.ts'
+import {
+  type ConnectInternals,
+  type ConnectOptions,
+  type SocketClient,
+  connect,
+  connectClient,
+} from './connect.ts'
 import { EVENTS_WAITING_MAX } from './group-feed.ts'
 
 async function client(
@@ -223,6 +229,16 @@ test('require and agent errors reject with their codes', async t => {
   await serveGroups(t, { path })
   await t.throwsAsync(connectClient(options), { code: 'KONOR_SOCKET_GROUP_UNKNOWN' })
   await t.throwsAsync(connectClient({ ...options, group: '' }), { code: 'KONOR_SOCKET_MALFORMED' })
+})
+
+test('a secret resolver does not suspend the timeout of a group without a revision', async t => {
+  const { path: socket } = await serveGroups(t)
+  const options = { group: 'g', socket, connectTimeoutMs: 200, resolveSecret: () => 'secret' }
+  // On a busy machine, an attempt may time out before the agent responds.
+  await pollUntil('connect reports the missing revision', async () => {
+    const error = await t.throwsAsync(connect(options))
+    return error.message.includes('has no revision')
+  })
 })
 
 test('the last good values stay while the agent is unreachable, and missed changes arrive on reconnect', async t => {

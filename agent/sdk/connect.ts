@@ -29,6 +29,8 @@ import type { ResolvedSecrets } from './resolved-secrets.ts'
 
 /** How long `connect` waits for the agent before it continues without one. */
 export const CONNECT_TIMEOUT_MS = 2_000
+/** How long `connect` waits for the group's values before it fails. */
+const REQUIRE_TIMEOUT_MS = 10_000
 /** How long a process must run with its first values before they count as applied. */
 export const SETTLE_MS = 1_000
 
@@ -45,9 +47,12 @@ export interface ConnectOptions {
    * is skipped when its node may activate the candidate at once.
    */
   readonly prepare?: boolean
-  /** Fail with `KONOR_SOCKET_UNREACHABLE` instead of continuing with an empty, stale snapshot. Default: false. */
+  /**
+   * Whether `connect` fails without the group's values. With false, it continues with an empty, stale snapshot.
+   * Default: true, unless `KONOR_REQUIRE` is `false`.
+   */
   readonly require?: boolean
-  /** How long to wait for the agent. Default: 2,000. */
+  /** How long to wait for the values. Default: 10,000, or 2,000 without `require`. */
   readonly connectTimeoutMs?: number
   /** How long the process must run with its first values before they count as applied. Default: 1,000. */
   readonly settleMs?: number
@@ -72,6 +77,8 @@ export interface ConnectInternals {
   readonly clock?: Clock
   readonly random?: Random
   readonly faults?: Faults
+  /** Set for an application with `require`: a response without a revision does not end the wait. */
+  readonly needsValues?: boolean
   /** Default: a Unix socket. */
   readonly dial?: DialLocal
   /** The process needs minutes to apply a revision. An agent that cannot report this is refused. */
@@ -143,11 +150,11 @@ export interface SocketClient extends KonorClient {
 }
 
 /**
- * Connects a process to one group through the local agent. Resolves with a client as soon as the agent responds. After
- * `connectTimeoutMs` it resolves with an empty, `stale` snapshot, which fills once the agent is reachable.
+ * Connects a process to one group through the local agent. Resolves as soon as the client has the group's values.
  *
- * Rejects immediately if the agent returns a permanent error, and after the timeout for `KONOR_SOCKET_GROUP_UNKNOWN`.
- * With `require`, it also rejects if the agent is unreachable.
+ * Rejects immediately if the agent returns a permanent error. After `connectTimeoutMs`, it rejects with
+ * `KONOR_SOCKET_GROUP_UNKNOWN`, `KONOR_SOCKET_UNREACHABLE` or `KONOR_RUN_NO_REVISION`. With `require: false`, the last
+ * two give an empty, `stale` snapshot instead, which fills when the values arrive.
  */
 export async function connect<Config = unknown>(options: ConnectOptions): Promise<KonorClient<Config>> {
   const { resolveSecret: resolver, countRequests = true } = options
@@ -159,7 +166,11 @@ export async function connect<Config = unknown>(options: ConnectOptions): Promis
       clock: nodeClock,
       print: warnOfSecret,
     })
-  const client: SocketClient = await connectClient(options, {
+  const require = options.require ?? thisSocketHost().environment['KONOR_REQUIRE'] !== 'false'
+  const connectTimeoutMs = options.connectTimeoutMs ?? (require ? REQUIRE_TIMEOUT_MS : CONNECT_TIMEOUT_MS)
+  const chosen = { ...options, require, connectTimeoutMs }
+  const client: SocketClient = await connectClient(chosen, {
+    needsValues: require,
     secrets,
     requests: counter => (countRequests ? countHttpRequests(counter, ignoredPaths, nodeClock) : undefined),
     mayBePassive: options.prepare === undefined,
@@ -169,7 +180,7 @@ export async function connect<Config = unknown>(options: ConnectOptions): Promis
   return client as unknown as KonorClient<Config>
 }
 
-/** `connect` with the package-internal options. */
+/** `connect` with the package-internal options. `require` is off unless it is passed, and needs only a response. */
 export async function connectClient(
   options: ConnectOptions,
   internals: ConnectInternals = {},
@@ -185,9 +196,11 @@ export async function connectClient(
     acknowledge: outcome => feed.acknowledge(outcome),
     warn: warnOfType,
   })
-  const first = new FirstResponse(options, internals, clock)
+  const path = options.socket ?? chosenSocketPath(thisSocketHost())
+  const first = new FirstResponse({ ...options, socket: path }, internals, clock)
   const feed = new GroupFeed({
-    path: options.socket ?? chosenSocketPath(thisSocketHost()),
+    path,
+    needsValues: internals.needsValues,
     group: options.group,
     process: options.process ?? nameOfThisProgram(),
     instance: options.instance ?? Buffer.from(random.bytes(12)).toString('hex'),
@@ -208,7 +221,7 @@ export async function connectClient(
     onSealed: internals.onSealed,
     warn,
     isAwaited: () => first.isAwaited,
-    onConnected: () => first.settle(undefined),
+    onConnected: () => first.onConnected(core.snapshot.activation),
     onResolving: state => first.onResolving(state),
     onDisconnected: reason => first.onDisconnected(reason),
   })
@@ -222,7 +235,8 @@ export async function connectClient(
   const refused = await first.wait()
   if (refused === undefined) return clientOf(core, feed, measured, internals.onClose)
   core.close()
-  await (internals.secrets === undefined ? feed.abandon() : feed.close())
+  // The agent may have registered the process, and must not count a crash.
+  await (internals.secrets !== undefined || internals.needsValues === true ? feed.close() : feed.abandon())
   throw refused
 }
 
@@ -263,6 +277,12 @@ class FirstResponse {
     this.#end(refusal)
   }
 
+  onConnected(activation: number): void {
+    if (activation > 0 || this.#internals.needsValues !== true) return this.settle(undefined)
+    this.#refusal = new KonorError('KONOR_RUN_NO_REVISION', 'the group has no revision on this node yet')
+    if (this.isAwaited) this.#startTimeout()
+  }
+
   onDisconnected(reason: KonorError): void {
     this.#refusal = reason
     this.#internals.onDisconnected?.(reason)
@@ -291,10 +311,12 @@ class FirstResponse {
     const { connectTimeoutMs = CONNECT_TIMEOUT_MS, require } = this.#options
     this.#cancelTimeout ??= this.#clock.startTimer(connectTimeoutMs, () => {
       const reason = this.#refusal ?? noResponse()
-      const isRefused = reason.code === 'KONOR_SOCKET_GROUP_UNKNOWN' || require === true
+      if (reason.code === 'KONOR_SOCKET_GROUP_UNKNOWN') return this.settle(reason)
+      if (this.#internals.needsValues === true) return this.settle(missingValues(this.#options, reason))
+      if (require === true) return this.settle(reason)
       // A caller with its own `warn` reports the unreachable agent itself.
-      if (!isRefused && this.isAwaited && this.#internals.warn === undefined) warnOfUsingDefaults(reason)
-      this.settle(isRefused ? reason : undefined)
+      if (this.isAwaited && this.#internals.warn === undefined) warnOfUsingDefaults(reason)
+      this.settle(undefined)
     })
   }
 }
@@ -362,6 +384,13 @@ function clientOf(
 
 function warnOfUsingDefaults({ message }: KonorError): void {
   warnOfNoAgent(`using defaults until the agent responds: ${message}`)
+}
+
+function missingValues({ group, socket }: ConnectOptions, reason: KonorError): KonorError {
+  const message =
+    `cannot read group ${group} from ${socket}: ${reason.message}. For local development, use "konor dev". ` +
+    'To start without the values, pass require: false or set KONOR_REQUIRE=false'
+  return new KonorError(reason.code, message, { cause: reason.cause, details: { group, path: socket } })
 }
 
 function nameOfThisProgram(): string {

@@ -23,6 +23,8 @@ import { SecretGate, type SecretGateOptions } from './secret-gate.ts'
 
 /** Backoff between connection attempts. */
 export const RECONNECTS = { minMs: 100, maxMs: 5_000 }
+/** Backoff while `connect` waits for values, so that it does not miss an agent that starts in time. */
+const AWAITED_RECONNECTS = { minMs: 100, maxMs: 500 }
 /** A connection that lasts this long resets the backoff. */
 const STEADY_MS = 10_000
 /** Idle time after which the client pings the agent. */
@@ -47,6 +49,7 @@ export interface GroupFeedOptions {
   readonly instance: string
   readonly pid: number
   readonly prepare: boolean
+  readonly needsValues?: boolean | undefined
   readonly mayBePassive?: boolean | undefined
   readonly isSlow?: boolean | undefined
   readonly restartsOnChange?: boolean | undefined
@@ -486,8 +489,9 @@ export class GroupFeed {
   }
 
   #scheduleReconnect(): void {
-    const { clock, random } = this.#options
-    const delayMs = backoffMs(RECONNECTS, ++this.#attempts, random.fraction())
+    const { clock, random, needsValues, isAwaited } = this.#options
+    const limits = needsValues === true && isAwaited() ? AWAITED_RECONNECTS : RECONNECTS
+    const delayMs = backoffMs(limits, ++this.#attempts, random.fraction())
     this.#cancelPause = clock.startTimer(delayMs, () => void this.#connect())
   }
 }

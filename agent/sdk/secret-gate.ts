@@ -50,7 +50,8 @@ export class SecretGate {
   async pass(phase: Phase, snapshot: Snapshot, deliver: (resolved: Snapshot) => void): Promise<void> {
     const { core, onResolving } = this.#options
     const { activation, digest } = snapshot
-    onResolving?.('started')
+    // A candidate gives the process no values, so it must not suspend the timeout of `connect`.
+    if (phase === 'applied') onResolving?.('started')
     if (this.#secrets.notice !== undefined) this.#feed.sendStatus()
     this.#cancel('prepare')
     this.#cancel(phase)

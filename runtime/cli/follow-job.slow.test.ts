@@ -12,7 +12,7 @@ test('a kill switch that one node rejects arrives after the printed drain', asyn
   const token = (await run('token create payments --uses 2')).out.trim()
   const start = async (node: string) => {
     await agent(node, token)
-    const options = { group: 'payments', process: 'app', socket: join(home, `${node}.sock`), require: true }
+    const options = { group: 'payments', process: 'app', socket: join(home, `${node}.sock`) }
     const program = await pollUntil('the node has values', () => connect(options))
     t.teardown(() => program.close())
     // An agent reports a new process within a second. Until then, the quorum does not include its node.

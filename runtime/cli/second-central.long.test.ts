@@ -210,7 +210,7 @@ for (const next of ['an apply', 'an urgent apply', 'no apply'])
     t.regex(edit.err, /may revert its other keys/)
     if (next === 'no apply') {
       await fleet.agent('n3', await fleet.tokenOf('payments'))
-      const options = { group: 'payments', socket: join(fleet.home, 'n3.sock'), require: true }
+      const options = { group: 'payments', socket: join(fleet.home, 'n3.sock') }
       await (await pollUntil('a new node has values', () => connect(options))).close()
       t.deepEqual(fleet.limits(), [0, 0])
       t.regex(await succeed('thaw'), /without a job:\ngroup\/payments.*cannot compare/)

@@ -44,7 +44,12 @@ export async function startTerraform(t: ExecutionContext) {
   /** Connects a process that rejects a `limit` below 1 and the host of a large database. */
   const program = async (group: string) => {
     await platform.agent('n1', await platform.tokenOf(group))
-    const konor = await connect({ group, process: 'web', socket: join(home, 'n1.sock') })
+    const konor = await connect({
+      group,
+      process: 'web',
+      socket: join(home, 'n1.sock'),
+      connectTimeoutMs: 60_000,
+    })
     t.teardown(() => konor.close())
     await pollUntil('the process has its values', () => Object.keys(konor.snapshot.values).length > 0)
     konor.onChange(({ next }) => {

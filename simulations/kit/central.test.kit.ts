@@ -171,7 +171,7 @@ export async function joinNode(
     ...node,
   })
   t.teardown(() => agent.stop())
-  const options = { group, process: 'app', socket: agent.socketPath, require: true, ...more }
+  const options = { group, process: 'app', socket: agent.socketPath, ...more }
   // The other tests of a file start their programs at the same time, so this join may be scheduled last.
   const client = await pollUntil('the agent serves the group', () => connect(options), { timeoutMs: 150_000 })
   t.teardown(() => client.close())

@@ -120,7 +120,7 @@ func TestEventsReachOpenFeature(t *testing.T) {
 }
 
 func TestNotReadyWithoutAgent(t *testing.T) {
-	konor, err := konorkestra.Connect(t.Context(), "shop", "web",
+	konor, err := konorkestra.Connect(t.Context(), "shop", "web", konorkestra.WithoutRequire(),
 		konorkestra.WithSocket(filepath.Join(t.TempDir(), "none")), konorkestra.WithConnectTimeout(0))
 	if err != nil {
 		t.Fatal(err)

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { connect } from 'konorkestra-sdk'
 
-const konor = await connect({ group: process.env.GROUP, process: 'shop', require: true })
+const konor = await connect({ group: process.env.GROUP, process: 'shop' })
 
 /** Simulates a query. */
 const databaseWorks = values => values.database.endsWith('.internal') && values['db-password'].length > 0

@@ -160,7 +160,7 @@ test('a real service fails until it counts, and warns after an end without a SIG
   const start = async (handler: string) => {
     const script = `
       const { connect } = await import('${SDK}')
-      const konor = await connect({ group: 'shop', process: 'web', socket: '${socket}', require: true })
+      const konor = await connect({ group: 'shop', process: 'web', socket: '${socket}' })
       const server = (await import('node:http')).createServer((_, response) => response.end())
       ${handler}
       server.listen(0, '127.0.0.1', () => console.log(server.address().port))`

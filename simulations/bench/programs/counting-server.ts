@@ -3,7 +3,7 @@
 import { createServer } from 'node:http'
 import { connect } from '../../../agent/sdk/index.ts'
 
-await connect({ group: 'g', socket: process.argv[2] ?? '', require: true })
+await connect({ group: 'g', socket: process.argv[2] ?? '' })
 const server = createServer((_, response) => response.end('ok'))
 server.listen(0, '127.0.0.1', () => process.send?.(server.address()))
 process.on('message', () => {

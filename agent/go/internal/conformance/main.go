@@ -46,7 +46,12 @@ func connect(name string) *konorkestra.Client {
 	options := []konorkestra.Option{
 		konorkestra.WithConnectTimeout(500 * time.Millisecond), konorkestra.WithSettle(100 * time.Millisecond),
 	}
-	if name == "with-secrets" {
+	switch name {
+	default:
+		options = append(options, konorkestra.WithoutRequire())
+	case "plain":
+		options = nil
+	case "with-secrets":
 		count := 0
 		options = append(options, konorkestra.WithConnectTimeout(time.Minute),
 			konorkestra.WithSecretResolver(func(_ context.Context, reference string) (string, error) {

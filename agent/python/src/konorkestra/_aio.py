@@ -9,14 +9,13 @@ from types import TracebackType
 from typing import Any
 
 from ._client import (
-    CONNECT_TIMEOUT_S,
     SETTLE_S,
     STALE_LISTENER_FAILED,
     Client,
     Options,
     address_of,
-    is_hopeless,
     log,
+    options_of,
     reason_of,
 )
 from ._core import Host, Job
@@ -33,8 +32,8 @@ def connect(
     process: str,
     *,
     socket: str | None = None,
-    require: bool = False,
-    connect_timeout: float = CONNECT_TIMEOUT_S,
+    require: bool | None = None,
+    connect_timeout: float | None = None,
     settle: float = SETTLE_S,
     resolve_secret: SecretResolver | None = None,
 ) -> Connecting:
@@ -42,14 +41,15 @@ def connect(
     Connects this process to one group through the local agent: `async with connect(…) as konor`, or
     `konor = await connect(…)` with `await konor.close()` at the end. All copies of a program share the name `process`.
 
-    Goes on as soon as the agent answered, or after `connect_timeout` seconds with an empty, stale client that fills
-    later; with `require` it raises `KonorError` instead. A node that does not belong to the group always raises.
+    Waits `connect_timeout` seconds for the group's values, ten by default, and then raises `KonorError`.
+    With `require=False` or `KONOR_REQUIRE=false`, it waits two seconds by default, and then returns an empty, stale
+    client that fills later. A node that does not belong to the group always raises.
 
     `resolve_secret` returns the value of a `$secret` reference. It is a blocking function that runs on its own thread.
     If it raises, the revision is rejected, and `connect` raises too if that revision is the first.
     """
     secrets = None if resolve_secret is None else Secrets(resolve_secret)
-    return Connecting(Options(address_of(group, process, socket), require, connect_timeout, settle, secrets))
+    return Connecting(options_of(address_of(group, process, socket), require, connect_timeout, settle, secrets))
 
 
 class Connecting:
@@ -135,7 +135,7 @@ class Konor(Client):
                     self._feed.say_bye()
 
         def parted(problem: KonorError | None) -> None:
-            if problem is None or is_hopeless(problem):
+            if self._ends_wait(self._options, problem):
                 post(self._settled.set)
             if self._feed is not None and self._feed.is_over:
                 post(self._finished.set)

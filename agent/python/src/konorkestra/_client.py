@@ -31,6 +31,8 @@ log = logging.getLogger("konorkestra")
 
 CONNECT_TIMEOUT_S = 2.0
 """How long `connect` waits for the agent before it goes on without."""
+REQUIRE_TIMEOUT_S = 10.0
+"""How long `connect` waits for the group's values before it raises."""
 STALE_LISTENER_FAILED = "a staleness listener failed"
 SETTLE_S = 1.0
 """How long a process lives with the first values it meets until they count as applied."""
@@ -308,13 +310,31 @@ class Client:
         """How much longer `connect` waits, because the agent has responded and the resolver is running."""
         return RESOLVE_S + 1 if self._feed is not None and self._feed.is_resolving else 0
 
+    def _may_start(self, options: Options) -> bool:
+        return not options.require or self._core.snapshot.activation > 0
+
+    def _ends_wait(self, options: Options, problem: KonorError | None) -> bool:
+        """Whether `connect` stops waiting, after a state from the agent or after a problem."""
+        return self._may_start(options) if problem is None else is_hopeless(problem)
+
     def _refusal(self, options: Options) -> KonorError | None:
         """What `connect` raises once it has waited; otherwise the client may be given out."""
         problem = self._feed.problem if self._feed is not None else None
-        if self._feed is not None and self._feed.connected:
+        is_connected = self._feed is not None and self._feed.connected
+        if is_connected and self._may_start(options):
             return None
-        if options.require or (problem and problem.code in {"KONOR_SOCKET_GROUP_UNKNOWN", *_HOPELESS}):
-            return problem or KonorError("KONOR_SOCKET_UNREACHABLE", "the agent did not respond in time")
+        if problem and problem.code in {"KONOR_SOCKET_GROUP_UNKNOWN", *_HOPELESS}:
+            return problem
+        if options.require:
+            if is_connected:
+                problem = KonorError("KONOR_RUN_NO_REVISION", "the group has no revision on this node yet")
+            problem = problem or KonorError("KONOR_SOCKET_UNREACHABLE", "the agent did not respond in time")
+            return KonorError(
+                problem.code,
+                f"cannot read group {options.address.group} from {options.address.path}: {problem}. "
+                'For local development, use "konor dev". '
+                "To start without the values, pass require=False or set KONOR_REQUIRE=false",
+            )
         log.warning("using defaults until the agent responds: %s", problem or "timed out")
         return None
 
@@ -410,6 +430,17 @@ def reason_of(objection: BaseException) -> str:
         return str(objection) or "refused"
     log.warning("a listener rejected a change", exc_info=objection)
     return f"{type(objection).__name__}: {objection}" if str(objection) else type(objection).__name__
+
+
+def options_of(
+    address: Address, require: bool | None, connect_timeout: float | None, settle: float, secrets: Secrets | None
+) -> Options:
+    """Fills in the defaults of `connect`."""
+    if require is None:
+        require = os.environ.get("KONOR_REQUIRE") != "false"
+    if connect_timeout is None:
+        connect_timeout = REQUIRE_TIMEOUT_S if require else CONNECT_TIMEOUT_S
+    return Options(address, require, connect_timeout, settle, secrets)
 
 
 def address_of(group: str, process: str, path: str | None) -> Address:

@@ -34,6 +34,8 @@ STEADY_S = 10.0
 BYE_S = 2.0
 """How long an agent may take to answer `bye`."""
 PAUSE_MIN_S, PAUSE_MAX_S = 0.1, 5.0
+AWAITED_PAUSE_MAX_S = 0.5
+"""The limit while `connect` waits, so that it does not miss an agent that starts in time."""
 PULSE_S = 5.0
 """The thread wakes so often, and be it to show that it can."""
 ASLEEP_S = 15.0
@@ -220,7 +222,8 @@ class Feed:
             self._parted(self.problem)
             failures = 1 if time.monotonic() - began > STEADY_S else failures + 1
             # Never none at all, and random: clients that lost the agent together should not return together.
-            longest = min(PAUSE_MAX_S, PAUSE_MIN_S * 2 ** min(failures - 1, 10))
+            limit = PAUSE_MAX_S if self._core.given_out else AWAITED_PAUSE_MAX_S
+            longest = min(limit, PAUSE_MIN_S * 2 ** min(failures - 1, 10))
             self._is_pausing = True
             self._ended.wait(longest * random.uniform(0.1, 1))
             self._is_pausing = False
@@ -341,7 +344,7 @@ class Feed:
             if self._core.given_out or held.activation > 0:
                 logging.getLogger("konorkestra").warning("rejected revision %d: %s", snapshot.revision, problem)
                 self.connected, self.problem = True, None
-            elif phase == "applied":
+            else:
                 self.connected, self.problem = False, problem
             self._parted(self.problem)
             return None

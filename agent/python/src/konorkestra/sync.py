@@ -8,13 +8,12 @@ import time
 from types import TracebackType
 
 from ._client import (
-    CONNECT_TIMEOUT_S,
     JOIN_S,
     SETTLE_S,
     Client,
     Options,
     address_of,
-    is_hopeless,
+    options_of,
     reason_of,
 )
 from ._core import Core, Host, Job
@@ -34,22 +33,23 @@ def connect(
     process: str,
     *,
     socket: str | None = None,
-    require: bool = False,
-    connect_timeout: float = CONNECT_TIMEOUT_S,
+    require: bool | None = None,
+    connect_timeout: float | None = None,
     settle: float = SETTLE_S,
     resolve_secret: SecretResolver | None = None,
 ) -> Konor:
     """
     Connects this process to one group through the local agent. All copies of a program share the name `process`.
 
-    Returns as soon as the agent answered, or after `connect_timeout` seconds with an empty, stale client that fills
-    later; with `require` it raises `KonorError` instead. A node that does not belong to the group always raises.
+    Waits `connect_timeout` seconds for the group's values, ten by default, and then raises `KonorError`.
+    With `require=False` or `KONOR_REQUIRE=false`, it waits two seconds by default, and then returns an empty, stale
+    client that fills later. A node that does not belong to the group always raises.
 
     `resolve_secret` returns the value of a `$secret` reference. It is a blocking function that runs on its own thread.
     If it raises, the revision is rejected, and `connect` raises too if that revision is the first.
     """
     secrets = None if resolve_secret is None else Secrets(resolve_secret)
-    konor = Konor(Options(address_of(group, process, socket), require, connect_timeout, settle, secrets))
+    konor = Konor(options_of(address_of(group, process, socket), require, connect_timeout, settle, secrets))
     konor._start()
     return konor
 
@@ -120,7 +120,7 @@ class Konor(Client):
             self._work.ring()
 
     def _parted(self, problem: KonorError | None) -> None:
-        if problem is None or is_hopeless(problem):
+        if self._ends_wait(self._options, problem):
             self._is_settled = True
         self._heard()
 

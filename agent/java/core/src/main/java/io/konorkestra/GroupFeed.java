@@ -20,6 +20,8 @@ final class GroupFeed {
   private static final System.Logger LOG = System.getLogger("io.konorkestra");
   private static final long PAUSE_MIN_MS = 100;
   private static final long PAUSE_MAX_MS = 5_000;
+  /** The limit while connect waits, so that it does not miss an agent that starts in time. */
+  private static final long AWAITED_PAUSE_MAX_MS = 500;
   /** A connection that lasts this long resets the backoff. */
   private static final long STEADY_NANOS = TimeUnit.SECONDS.toNanos(10);
   /** The idle time after which the client pings the agent. */
@@ -40,6 +42,7 @@ final class GroupFeed {
   /** Null without a resolver. */
   private final Secrets secrets;
   private volatile boolean isResolving;
+  private volatile boolean hasNoRevision;
   private volatile String instance = UUID.randomUUID().toString();
   private final CompletableFuture<Void> met = new CompletableFuture<>();
   private final Thread thread;
@@ -64,7 +67,7 @@ final class GroupFeed {
     thread.start();
   }
 
-  /** Completes after the first handshake. */
+  /** Completes with the first values, or after the first handshake if they are not required. */
   CompletableFuture<Void> met() {
     return met;
   }
@@ -82,6 +85,11 @@ final class GroupFeed {
   /** Whether the agent has sent values that go through the resolver. */
   boolean isResolving() {
     return isResolving;
+  }
+
+  /** Whether the agent's last state had no revision. */
+  boolean hasNoRevision() {
+    return hasNoRevision;
   }
 
   void acknowledge(Outcome outcome) {
@@ -271,7 +279,8 @@ final class GroupFeed {
     if (next == null) return;
     core.meet(next.snapshot(), isChange || next.owed(), isAwaited);
     refusal = null;
-    met.complete(null);
+    hasNoRevision = next.snapshot().activation() == 0;
+    if (!hasNoRevision || !options.require()) met.complete(null);
   }
 
   private void take(Conversation conversation, Map<String, Object> push) throws IOException {
@@ -337,7 +346,7 @@ final class GroupFeed {
 
   /** Backs off exponentially with jitter, so that clients do not all reconnect at once. */
   private void pause(int attempts) {
-    long longestMs = Math.min(PAUSE_MAX_MS, PAUSE_MIN_MS << Math.min(attempts - 1, 10));
+    long longestMs = Math.min(isAwaited ? AWAITED_PAUSE_MAX_MS : PAUSE_MAX_MS, PAUSE_MIN_MS << Math.min(attempts - 1, 10));
     double part = 0.1 + 0.9 * ThreadLocalRandom.current().nextDouble();
     long until = System.nanoTime() + (long) (longestMs * part * 1_000_000);
     for (long left = until - System.nanoTime(); left > 0 && !isEnded; left = until - System.nanoTime())

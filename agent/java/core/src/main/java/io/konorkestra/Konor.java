@@ -17,13 +17,13 @@ import java.util.function.Predicate;
  */
 public interface Konor extends AutoCloseable {
   /**
-   * Connects to a group through the agent on this node. Waits up to two seconds for the agent. After that, it returns a
-   * client whose snapshot is empty and stale until the agent responds.
+   * Connects to a group through the agent on this node. Waits up to ten seconds for the group's values.
    *
    * @param group the group
    * @param process the program's name, shared by all its instances
    * @return a client
-   * @throws KonorException if the agent rejects the connection
+   * @throws KonorException if the agent rejects the connection, or the values do not arrive and {@code KONOR_REQUIRE}
+   *     is not {@code false}
    */
   static Konor connect(String group, String process) {
     return connect(KonorOptions.of(group, process));
@@ -34,8 +34,8 @@ public interface Konor extends AutoCloseable {
    *
    * @param options the connection options
    * @return a client
-   * @throws KonorException if the agent rejects the connection, or is unreachable and {@link KonorOptions#require} is
-   *     set
+   * @throws KonorException if the agent rejects the connection, or the values do not arrive and
+   *     {@link KonorOptions#require} is set
    */
   static Konor connect(KonorOptions options) {
     return SocketKonor.connect(options);

@@ -12,8 +12,8 @@ import java.util.concurrent.CompletionStage;
  * @param group the group
  * @param process the program's name, shared by all its instances
  * @param socket the agent's socket
- * @param require whether {@code connect} fails with {@code KONOR_SOCKET_UNREACHABLE} without an agent
- * @param connectTimeout how long to wait for the agent
+ * @param require whether {@code connect} fails without the group's values
+ * @param connectTimeout how long to wait for the values
  * @param settle how long the process must run before its initial values count as applied
  * @param started starts the settle time when it completes; a failure rejects the initial values
  * @param secretResolver resolves {@code $secret} references; null leaves them unchanged
@@ -21,6 +21,9 @@ import java.util.concurrent.CompletionStage;
 public record KonorOptions(
     String group, String process, Path socket, boolean require, Duration connectTimeout, Duration settle,
     CompletionStage<?> started, SecretResolver secretResolver) {
+
+  private static final Duration REQUIRED_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration OPTIONAL_TIMEOUT = Duration.ofSeconds(2);
 
   /** Rejects null arguments, except for the resolver. */
   public KonorOptions {
@@ -33,8 +36,8 @@ public record KonorOptions(
   }
 
   /**
-   * Returns the default options. The socket is {@code KONOR_SOCKET}, or the current user's default socket. The connect
-   * timeout is two seconds, and the settle time is one second.
+   * Returns the default options. The socket is {@code KONOR_SOCKET}, or the current user's default socket. The values
+   * are required, unless {@code KONOR_REQUIRE} is {@code false}. The settle time is one second.
    *
    * @param group the group
    * @param process the program's name
@@ -42,8 +45,8 @@ public record KonorOptions(
    */
   public static KonorOptions of(String group, String process) {
     return new KonorOptions(
-        group, process, SocketPath.chosen(), false, Duration.ofSeconds(2), Duration.ofSeconds(1),
-        CompletableFuture.completedStage(null), null);
+        group, process, SocketPath.chosen(), true, REQUIRED_TIMEOUT, Duration.ofSeconds(1),
+        CompletableFuture.completedStage(null), null).withRequire(!"false".equals(System.getenv("KONOR_REQUIRE")));
   }
 
   /**
@@ -57,19 +60,23 @@ public record KonorOptions(
   }
 
   /**
-   * Makes {@code connect} fail without an agent. Use it if the program cannot run on default values.
+   * Sets whether {@code connect} fails without the group's values. With false, it returns a client whose snapshot is
+   * empty and stale until they arrive.
    *
-   * @param require whether the agent must be reachable
+   * @param require whether the program needs the group's values to start
    * @return a modified copy
    */
   public KonorOptions withRequire(boolean require) {
-    return new KonorOptions(group, process, socket, require, connectTimeout, settle, started, secretResolver);
+    // Compare identities, because a caller may have chosen an equal duration.
+    boolean isDefault = connectTimeout == REQUIRED_TIMEOUT || connectTimeout == OPTIONAL_TIMEOUT;
+    Duration timeout = !isDefault ? connectTimeout : require ? REQUIRED_TIMEOUT : OPTIONAL_TIMEOUT;
+    return new KonorOptions(group, process, socket, require, timeout, settle, started, secretResolver);
   }
 
   /**
-   * Sets the connect timeout.
+   * Sets the connect timeout. The default is ten seconds, or two if the values are not required.
    *
-   * @param connectTimeout how long to wait for the agent
+   * @param connectTimeout how long to wait for the values
    * @return a modified copy
    */
   public KonorOptions withConnectTimeout(Duration connectTimeout) {

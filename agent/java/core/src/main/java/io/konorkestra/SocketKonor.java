@@ -149,10 +149,15 @@ final class SocketKonor extends CoreKonor {
       // The last connection error decides whether connect fails.
     }
     KonorException heard = feed.refusal();
-    boolean isRefused = heard != null && heard.code().equals("KONOR_SOCKET_GROUP_UNKNOWN");
-    if (!isRefused && !options.require()) return null;
-    return heard != null ? heard : new KonorException(
-        "KONOR_SOCKET_UNREACHABLE", "the agent did not respond in time: check that it is running");
+    if (heard != null && heard.code().equals("KONOR_SOCKET_GROUP_UNKNOWN")) return heard;
+    if (!options.require()) return null;
+    KonorException reason = heard != null ? heard : feed.hasNoRevision()
+        ? new KonorException("KONOR_RUN_NO_REVISION", "the group has no revision on this node yet")
+        : new KonorException("KONOR_SOCKET_UNREACHABLE", "the agent did not respond in time: check that it is running");
+    String message = "cannot read group " + options.group() + " from " + options.socket() + ": " + reason.getMessage()
+        + ". For local development, use \"konor dev\". To start without the values, pass withRequire(false)"
+        + " (konorkestra.require=false in Spring Boot) or set KONOR_REQUIRE=false";
+    return new KonorException(reason.code(), message, reason.getCause());
   }
 
   private void acknowledge(Outcome outcome) {

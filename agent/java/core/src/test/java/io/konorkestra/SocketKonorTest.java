@@ -271,9 +271,9 @@ class SocketKonorTest {
   }
 
   @Test
-  void goesOnWithoutAnAgentUnlessItIsRequired() throws Exception {
+  void startsWithoutAnAgentOnlyIfItOptsOut() throws Exception {
     KonorOptions hasty = options().withSocket(folder.resolve("none")).withConnectTimeout(Duration.ofMillis(1));
-    try (Konor konor = Konor.connect(hasty)) {
+    try (Konor konor = Konor.connect(hasty.withRequire(false))) {
       assertEquals(5, konor.get("a", 5));
       assertTrue(konor.snapshot().stale());
       CompletableFuture<Object> told = new CompletableFuture<>();
@@ -285,8 +285,16 @@ class SocketKonorTest {
       }
     }
     KonorException refused =
-        assertThrows(KonorException.class, () -> Konor.connect(hasty.withRequire(true)));
+        assertThrows(KonorException.class, () -> Konor.connect(hasty));
     assertEquals("KONOR_SOCKET_UNREACHABLE", refused.code());
+  }
+
+  @Test
+  void anOptOutShortensOnlyTheDefaultTimeout() {
+    KonorOptions plain = KonorOptions.of("g", "p");
+    assertEquals(Duration.ofSeconds(10), plain.connectTimeout());
+    assertEquals(Duration.ofSeconds(2), plain.withRequire(false).connectTimeout());
+    assertEquals(Duration.ofSeconds(10), plain.withConnectTimeout(Duration.ofSeconds(10)).withRequire(false).connectTimeout());
   }
 
   @Test

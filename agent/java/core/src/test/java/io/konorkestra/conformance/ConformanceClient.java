@@ -37,9 +37,9 @@ public final class ConformanceClient {
     PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     KonorOptions options = KonorOptions.of(args[0], args[1]).withSettle(Duration.ofMillis(100));
-    Konor konor = Konor.connect(args[1].equals("with-secrets")
+    Konor konor = args[1].equals("plain") ? Konor.connect(args[0], args[1]) : Konor.connect(args[1].equals("with-secrets")
         ? options.withConnectTimeout(Duration.ofSeconds(60)).withSecretResolver(ConformanceClient::secretOf)
-        : options.withConnectTimeout(Duration.ofMillis(500)));
+        : options.withRequire(false).withConnectTimeout(Duration.ofMillis(500)));
     if (!List.of("passive", "with-secrets").contains(args[1])) addValidator(konor, "listener");
     konor.onChange(change -> {
       heard = change;

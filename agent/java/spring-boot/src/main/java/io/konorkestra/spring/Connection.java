@@ -6,6 +6,7 @@ import io.konorkestra.TestKonor;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.springframework.core.SpringProperties;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.StandardEnvironment;
@@ -51,8 +52,19 @@ record Connection(Konor konor, Map<String, Object> first, GroupPropertySource va
     String process = settings.process().isEmpty() ? environment.getProperty("spring.application.name", "") : settings.process();
     if (process.isEmpty())
       throw new IllegalStateException("konorkestra.group requires a process name: set spring.application.name");
-    KonorOptions options = KonorOptions.of(settings.group(), process)
-        .withRequire(settings.require()).withConnectTimeout(settings.connectTimeout());
+    KonorOptions options = KonorOptions.of(settings.group(), process);
+    if (settings.require() != null) options = options.withRequire(settings.require());
+    else if (isTestOrBuild(environment)) options = options.withRequire(false);
+    if (settings.connectTimeout() != null) options = options.withConnectTimeout(settings.connectTimeout());
     return settings.socket().isEmpty() ? options : options.withSocket(Path.of(settings.socket()));
+  }
+
+  /**
+   * Whether this start serves no users: a {@code @SpringBootTest} or a test slice, or a training run for class data sharing.
+   * Spring reads {@code spring.context.exit} from system properties, and never from the Environment.
+   */
+  private static boolean isTestOrBuild(ConfigurableEnvironment environment) {
+    return environment.getPropertySources().contains("Inlined Test Properties")
+        || "onRefresh".equalsIgnoreCase(SpringProperties.getProperty("spring.context.exit"));
   }
 }

@@ -1,5 +1,6 @@
 package io.konorkestra.spring;
 
+import java.util.Arrays;
 import java.util.List;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.boot.context.event.ApplicationFailedEvent;
@@ -56,7 +57,7 @@ final class EarlyConnector implements ApplicationListener<ApplicationEvent>, Ord
   }
 
   private static List<?> targetOf(KonorProperties settings) {
-    return List.of(settings.group(), settings.process(), settings.socket(), settings.require(), settings.test());
+    return Arrays.asList(settings.group(), settings.process(), settings.socket(), settings.require(), settings.test());
   }
 
   private static Attempt connect(KonorProperties settings, ConfigurableEnvironment environment) {

@@ -14,8 +14,9 @@ import org.springframework.core.env.Environment;
  * @param process The program's name in rollouts. Default: spring.application.name.
  * @param prefix Prefix for each key. With billing, the key rate-limit becomes the property billing.rate-limit.
  * @param socket The agent's socket. Default: KONOR_SOCKET, then the current user's default socket.
- * @param connectTimeout How long to wait for the agent before starting with the application's own values.
- * @param require Whether the start fails if the agent is unreachable.
+ * @param connectTimeout How long to wait for the group's values. Default: 10s, or 2s if they are not required.
+ * @param require Whether the start fails without the group's values. Default: true, except in a Spring test, during
+ *     a build, or if KONOR_REQUIRE is false.
  * @param test Whether to use a TestKonor instead of an agent.
  * @param health Health endpoint settings.
  * @param countRequests Whether to count the HTTP requests of Spring MVC and WebFlux, for a policy that watches
@@ -28,7 +29,7 @@ import org.springframework.core.env.Environment;
 @ConfigurationProperties("konorkestra")
 record KonorProperties(
     @DefaultValue("") String group, @DefaultValue("") String process, @DefaultValue("") String prefix,
-    @DefaultValue("") String socket, @DefaultValue("2s") Duration connectTimeout, @DefaultValue("false") boolean require,
+    @DefaultValue("") String socket, Duration connectTimeout, Boolean require,
     @DefaultValue("false") boolean test, @DefaultValue Health health, @DefaultValue("true") boolean countRequests,
     @DefaultValue List<String> ignorePaths, @DefaultValue("never") Restart restart, @DefaultValue("2m") Duration restartSpread,
     @DefaultValue("true") boolean analyzeCode) {
