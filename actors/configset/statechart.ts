@@ -53,7 +53,7 @@ export interface ConfigSetContext {
 export type ManifestOrigin = {
   /** The author of the last manifest that changed the record. Absent if an urgent apply wrote the first one. */
   readonly by?: string
-  /** That manifest came with `keepEdits`, as those of a pipeline do. */
+  /** That manifest came from a pipeline. */
   readonly isMerge?: true
   /** The urgent job that created the ConfigSet, until an ordinary manifest declares it. */
   readonly createdBy?: string

@@ -13,10 +13,10 @@ test('a change reports its effect, and each blocker explains how to proceed', as
   await konor(['rollout', 'undo', 'payments', '--wait'])
   const manifest = 'apiVersion: konorkestra/v1\nkind: ConfigSet\nmetadata: { path: /teams/payments }\n'
   const input = `${manifest}spec: { entries: { rate-limit: 2000, region: eu } }\n`
-  const again = await konor(['apply', '-f', '-'], { input })
+  const again = await konor(['apply', '-f', '-', '--no-keep-edits'], { input })
   t.regex(again.err, /payments: version 2 of \S+ was rolled back; nodes run version 1 \(held\)\n/)
   t.regex(again.err, /konor rollout retry payments\n/)
-  t.is((await konor(['apply', '-f', '-', '-q'], { input })).err, '')
+  t.is((await konor(['apply', '-f', '-', '--no-keep-edits', '-q'], { input })).err, '')
 
   const plan = await konor(['plan', '-f', '-'], { input: input.replace('2000', '3000') })
   t.regex(plan.err, /^payments \(no nodes yet\):\n {2}rate-limit 1000 → 3000\n(warning: group .*\n){3}$/)

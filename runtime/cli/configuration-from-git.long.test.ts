@@ -145,7 +145,7 @@ test("in the guide's pipeline, a revert passes a soaking merge", async t => {
 
 test('the errors of --prune print the commands that remove a service', async t => {
   const { write, sh, ok } = await checkout(t)
-  const apply = 'konor apply -f config/ --keep-edits --prune /shop --force-prune --wait'
+  const apply = 'konor apply -f config/ --prune /shop --force-prune --wait'
   write(
     'config/blog.yaml',
     manifests(

@@ -37,4 +37,11 @@ test('a value that a process rejects is rolled back, with exit code 8 and the re
   const again = await konor(['apply', '-f', '-', '--wait'], { input })
   t.is(again.code, 8, again.err)
   t.regex(again.err, /payments does not run the applied configuration\n[^]*konor rollout retry payments/)
+
+  const other = await konor(['apply', '-f', '-', '--wait'], { input: input.replace('eu', 'us') })
+  t.is(other.code, 8, other.err)
+  t.regex(other.err, /the files still have a rejected value[^]*\/teams\/payments: rate-limit/)
+  t.like(await (await call('/api/v1/groups/payments/effective')).json(), {
+    entries: { 'rate-limit': 1000, region: 'us' },
+  })
 })

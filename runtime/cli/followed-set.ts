@@ -1,5 +1,6 @@
 // Connects a follower of `konor kube-sync` to central's API, with the options of the Git guide's pipeline.
 
+import { isDeepStrictEqual } from 'node:util'
 import type { Answer, FollowedSet, Progress } from '../../agent/kube-sync/follower.ts'
 import { RemoteError, unlessMissing } from '../client/remote-error.ts'
 import { isRetryable } from '../client/retry-rules.ts'
@@ -34,11 +35,14 @@ export function followedSet(session: Pick<Session, 'clientFor'>, group: string, 
         const { sets } = await client.get<GroupView>(groupRoute(group))
         if (!sets.includes(path))
           return { is: 'refused', why: `it is no layer of the group ${group}. Add it to spec.sets` }
-        const { labels } = (await unlessMissing(client.get<PathView>(route, { limit: 1 }))) ?? {}
+        const { labels, unrecorded } = (await unlessMissing(client.get<PathView>(route, { limit: 1 }))) ?? {}
         const entries = Object.fromEntries([
           ...Object.entries(data).filter(([key]) => !kept.includes(key)),
           ...Object.entries(kept.length === 0 ? {} : await head()).filter(([key]) => kept.includes(key)),
         ])
+        // The original may be older than the values that edits have set.
+        if (unrecorded === true && !isDeepStrictEqual(entries, await head()))
+          return { is: 'unrecorded', why: 'its values are changing' }
         const manifest = {
           apiVersion: 'konorkestra/v1',
           kind: 'ConfigSet',
@@ -131,7 +135,6 @@ function answerTo(thrown: unknown): Failure {
   const { details = {}, retryable } = thrown.problem
   const causes = thrown.errors.map(one => one.message).filter(one => !message.includes(one))
   const why = [message, ...causes, thrown.help ?? []].flat().join('. ')
-  if ('unrecorded' in details) return { is: 'unrecorded', why }
   return { is: 'mitigation' in details ? 'overtaken' : retryable ? 'unreachable' : 'refused', why }
 }
 

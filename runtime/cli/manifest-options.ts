@@ -1,6 +1,7 @@
 import type { Command } from 'commander'
 import type { Query } from '../client/requester.ts'
 import type { JumpOptions, MergeOptions } from '../core/contract/writes.ts'
+import { DEFAULT_MERGE_PREFERENCE } from '../core/contract/rest-terms.ts'
 import { usageError } from './arguments.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import { shellWord } from '../lib/text/shell-word.ts'
@@ -15,9 +16,17 @@ export interface ManifestFlags extends MergeOptions, JumpOptions {
 /** Adds `--keep-edits` with its flags, and `--allow-jump`. */
 export function addMergeOptions(command: Command): Command {
   return command
-    .option('--keep-edits', 'keep each edited key that its manifest has not changed since the last apply')
-    .option('--skip-rejected', 'with --keep-edits, do not offer a rejected value again')
-    .option('--redeliver <job>', 'with --keep-edits, also deliver the undone or stopped values of this job')
+    .option(
+      '--keep-edits',
+      'keep each edited key that its manifest has not changed since the last apply (default)',
+    )
+    .option(
+      '--no-keep-edits',
+      'end every edit, even a kill switch or an undo, and offer rejected values again',
+    )
+    .option('--skip-rejected', 'do not offer a rejected value again (default)')
+    .option('--no-skip-rejected', 'keep edits, but offer rejected values again')
+    .option('--redeliver <job>', 'also deliver the undone or stopped values of this job')
     .addOption(allowJumpOption())
 }
 
@@ -31,6 +40,19 @@ export function addManifestOptions(command: Command): void {
     .option('--force-prune', 'prune even if more than half of these ConfigSets are deleted')
 }
 
+/** Has both options, because an older central has other defaults. */
+export function mergeQuery({
+  keepEdits = true,
+  skipRejected = keepEdits,
+}: Readonly<Partial<Record<'keepEdits' | 'skipRejected', boolean | undefined>>>): Query {
+  return { keepEdits, skipRejected }
+}
+
+/** Marks the `keepEdits` of the query as one that the user did not pass. */
+export function mergeHeaders({ keepEdits }: MergeOptions): Readonly<Record<string, string>> {
+  return keepEdits === undefined ? { prefer: DEFAULT_MERGE_PREFERENCE } : {}
+}
+
 export function manifestQuery({
   file,
   prune,
@@ -40,17 +62,19 @@ export function manifestQuery({
   redeliver,
   allowJump,
 }: ManifestFlags): Query {
-  if (keepEdits !== true && (skipRejected ?? redeliver) !== undefined)
-    throw usageError(`${skipRejected ? '--skip-rejected' : '--redeliver'} requires --keep-edits`)
-  if (keepEdits === true && file === undefined) throw usageError('--keep-edits requires -f')
+  if (keepEdits === false && (skipRejected === true || redeliver !== undefined))
+    throw usageError(
+      `${skipRejected ? '--skip-rejected' : '--redeliver'} cannot be combined with --no-keep-edits`,
+    )
+  if (file === undefined && (keepEdits ?? skipRejected ?? redeliver) !== undefined)
+    throw usageError('--keep-edits, --skip-rejected and --redeliver require -f')
   if (prune === undefined && forcePrune === true) throw usageError('--force-prune requires --prune PREFIX')
   if (prune !== undefined && (file === undefined || !prune.startsWith('/')))
     throw usageError('--prune requires -f and a path prefix, such as --prune /teams/shop')
   return {
     prune,
     forcePrune,
-    keepEdits,
-    skipRejected,
+    ...(file !== undefined && mergeQuery({ keepEdits, skipRejected })),
     allowJump,
     redeliver: redeliver?.replace(/^job\//, ''),
   }
@@ -80,8 +104,8 @@ export async function withJumpCommand<Result>(
       'konor apply',
       ...file.map(one => `-f ${shellWord(one)}`),
       request && '--request',
-      keepEdits && '--keep-edits',
-      skipRejected && '--skip-rejected',
+      keepEdits !== undefined && (keepEdits ? '--keep-edits' : '--no-keep-edits'),
+      skipRejected !== undefined && (skipRejected ? '--skip-rejected' : '--no-skip-rejected'),
       redeliver && `--redeliver ${shellWord(redeliver)}`,
       prune && `--prune ${shellWord(prune)}`,
       forcePrune && '--force-prune',

@@ -986,6 +986,11 @@ export interface Job {
   readonly undoes?: string
   /** the ID of the job that undoes this one */
   readonly undoneBy?: string
+  /** the rejected values that the manifests still have, and that the job left out */
+  readonly skipped?: ReadonlyArray<{
+    readonly path: string
+    readonly keys: ReadonlyArray<string>
+  }>
   /** what the state does not show: a replaced value, excused nodes, or the `delivery` of each group */
   readonly note?: string
   /** when the remaining soaks and bakes can be over. Omitted during a freeze, a closed window, a rollback or a wait for a user, and for an urgent job */
@@ -1302,6 +1307,8 @@ export interface Path {
     readonly key: string
     readonly op: "added" | "changed" | "removed"
   }>
+  /** true if no manifest is recorded for the ConfigSet */
+  readonly unrecorded?: boolean
   /** warnings by key, for values that should be changed */
   readonly warnings?: { readonly [key: string]: string }
 }
@@ -3694,9 +3701,9 @@ export interface PostApplyParameters {
   readonly prune?: string | undefined
   /** prune even if more than half of these ConfigSets are deleted */
   readonly forcePrune?: boolean | undefined
-  /** keep each edited key that its manifest has not changed since the last apply */
+  /** keep each edited key that its manifest has not changed since the last apply. The default is true, except with `ifSpec` or `If-Match` */
   readonly keepEdits?: boolean | undefined
-  /** with `keepEdits`, do not offer a rejected value again */
+  /** with `keepEdits`, do not offer a rejected value again. The default is that of `keepEdits` */
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
@@ -3735,9 +3742,9 @@ export interface PostPlanParameters {
   readonly prune?: string | undefined
   /** prune even if more than half of these ConfigSets are deleted */
   readonly forcePrune?: boolean | undefined
-  /** keep each edited key that its manifest has not changed since the last apply */
+  /** keep each edited key that its manifest has not changed since the last apply. The default is true, except with `ifSpec` or `If-Match` */
   readonly keepEdits?: boolean | undefined
-  /** with `keepEdits`, do not offer a rejected value again */
+  /** with `keepEdits`, do not offer a rejected value again. The default is that of `keepEdits` */
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
@@ -3755,9 +3762,9 @@ export interface PostDiffParameters {
   readonly prune?: string | undefined
   /** prune even if more than half of these ConfigSets are deleted */
   readonly forcePrune?: boolean | undefined
-  /** keep each edited key that its manifest has not changed since the last apply */
+  /** keep each edited key that its manifest has not changed since the last apply. The default is true, except with `ifSpec` or `If-Match` */
   readonly keepEdits?: boolean | undefined
-  /** with `keepEdits`, do not offer a rejected value again */
+  /** with `keepEdits`, do not offer a rejected value again. The default is that of `keepEdits` */
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
@@ -4618,9 +4625,9 @@ export interface PostRequestsParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** keep each edited key that its manifest has not changed since the last apply */
+  /** keep each edited key that its manifest has not changed since the last apply. The default is true, except with `ifSpec` or `If-Match` */
   readonly keepEdits?: boolean | undefined
-  /** with `keepEdits`, do not offer a rejected value again */
+  /** with `keepEdits`, do not offer a rejected value again. The default is that of `keepEdits` */
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
@@ -4658,9 +4665,9 @@ export interface PutRequestsIdParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** keep each edited key that its manifest has not changed since the last apply */
+  /** keep each edited key that its manifest has not changed since the last apply. The default is true, except with `ifSpec` or `If-Match` */
   readonly keepEdits?: boolean | undefined
-  /** with `keepEdits`, do not offer a rejected value again */
+  /** with `keepEdits`, do not offer a rejected value again. The default is that of `keepEdits` */
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
@@ -4740,9 +4747,9 @@ export interface PostRequestsPreviewParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** keep each edited key that its manifest has not changed since the last apply */
+  /** keep each edited key that its manifest has not changed since the last apply. The default is true, except with `ifSpec` or `If-Match` */
   readonly keepEdits?: boolean | undefined
-  /** with `keepEdits`, do not offer a rejected value again */
+  /** with `keepEdits`, do not offer a rejected value again. The default is that of `keepEdits` */
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined

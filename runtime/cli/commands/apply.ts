@@ -11,11 +11,13 @@ import { fileOption, manifestBody } from '../manifest-files.ts'
 import { finishWrite } from '../follow-job.ts'
 import { renderDiff } from '../output/render-diff.ts'
 import type { Session } from '../session.ts'
-import { findHeld, refuseHeld, printHeld, warnOfMissingValues } from '../output/held-text.ts'
+import { findHeld, refuseHeld, refuseSkipped, printHeld, warnOfMissingValues } from '../output/held-text.ts'
 import { printWarnings } from '../cli-io.ts'
 import {
   type ManifestFlags,
   manifestQuery,
+  mergeHeaders,
+  mergeQuery,
   addManifestOptions,
   withJumpCommand,
 } from '../manifest-options.ts'
@@ -42,12 +44,12 @@ export function declareApply(program: CliCommand): void {
     .command('apply')
     .summary('apply manifests as one job')
     .description(
-      'Apply manifests atomically, as one job, and roll out the changes. The modules of an Offer are uploaded with it.',
+      'Apply manifests atomically, as one job, and roll out the changes. Edits that were made outside the files stay. The modules of an Offer are uploaded with it.',
     )
     .addOption(fileOption())
     .option(
       '--wait',
-      'wait for the job; exit with code 8 if it does not succeed or an applied path was already held',
+      'wait for the job; exit with code 8 if it does not succeed, or if the files still have a rejected value',
     )
     .option(
       '--request',
@@ -65,7 +67,7 @@ export function declareApply(program: CliCommand): void {
     .example('konor apply -f payments.yaml --wait', 'Apply a file and wait for the rollout')
     .example('konor apply -f manifests/ --dry-run', 'Preview the changes in a directory')
     .example('konor apply -f shop/ --prune /shop --wait', 'Also delete the ConfigSets whose files are gone')
-    .example('konor apply -f config/ --keep-edits', 'Apply a merge without reverting a hotfix')
+    .example('konor apply -f config/ --no-keep-edits', 'Also revert every change made outside the files')
     .example('cat group.yaml | konor apply -f -', 'Apply from standard input')
     .next('konor rollout status GROUP, or konor get jobs.')
     .run(async (session, options: ApplyOptions) => {
@@ -89,14 +91,18 @@ export function declareApply(program: CliCommand): void {
       }
       const job = await withJumpCommand(
         options,
-        client.write<JobView | RequestView>('POST', '/api/v1/apply', { body, query }),
+        client.write<JobView | RequestView>('POST', '/api/v1/apply', {
+          body,
+          query,
+          headers: mergeHeaders(options),
+        }),
       )
       printWarnings(session.io, job)
       if ('approvals' in job) return finishRequest(session, job, options)
-      // With `--skip-rejected`, central's warnings already name the held values.
-      const isQuiet =
-        (session.settings.isOn('quiet') || options.skipRejected === true) && options.wait !== true
-      const applied = { body, query: { keepEdits: options.keepEdits } }
+      // Central's warnings already name the held values, and a pipeline waits for them next.
+      const isPipeline = options.skipRejected ?? (options.request === true && options.keepEdits !== false)
+      const isQuiet = (session.settings.isOn('quiet') || isPipeline) && options.wait !== true
+      const applied = { body, query: mergeQuery(options) }
       const held = isQuiet || job.kind === 'deploy' ? [] : await findHeld(session.client(body), job, applied)
       if (options.wait !== true) printHeld(session, held)
       const ended = await finishWrite(session, client, job, options, 'success-or-held')
@@ -105,6 +111,7 @@ export function declareApply(program: CliCommand): void {
       const awaited = job.urgent === true ? held.filter(one => one.job === undefined) : held
       await refuseHeld(session, client, awaited)
       await warnOfMissingValues(session, session.client(body), ended, applied)
+      await refuseSkipped(client, job)
     })
   addManifestOptions(subcommand)
 }

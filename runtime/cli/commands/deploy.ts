@@ -141,7 +141,7 @@ async function deploy(
     await session.print({ data: document, names: [], text: () => '' })
     return io.note('nothing was deployed; apply this manifest with: konor apply -f FILE')
   }
-  // A request without one-time options is sent as a manifest, which every release of central accepts.
+  // A request without one-time options is sent as a manifest, which older centrals accept too.
   const body = jsonBody(
     once === undefined
       ? document
@@ -150,14 +150,17 @@ async function deploy(
   const explain = (thrown: unknown): never => {
     throw withUnsetAdvice(thrown, earlier, chosen)
   }
+  const manifest = { keepEdits: false }
   if (options.dryRun === true) {
     await (
-      once ? dryRun(session, body, {}, '/api/v1/deploy/preview') : dryRun(session, body, { dryRun: true })
+      once
+        ? dryRun(session, body, {}, '/api/v1/deploy/preview')
+        : dryRun(session, body, { ...manifest, dryRun: true })
     ).catch(explain)
     return io.note('dry run: nothing was deployed')
   }
   const job = await client
-    .write<JobView>('POST', once ? '/api/v1/deploy' : '/api/v1/apply', { body })
+    .write<JobView>('POST', once ? '/api/v1/deploy' : '/api/v1/apply', { body, query: once ? {} : manifest })
     .catch(explain)
   printWarnings(io, job)
   await finishWrite(session, client, job, options)

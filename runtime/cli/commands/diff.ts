@@ -71,7 +71,9 @@ export function declareDiff(program: CliCommand): void {
 async function diffDeployment(session: Session, path: string): Promise<void> {
   const view = await session.client().get<DeploymentView>(deployments.route(path))
   const body = jsonBody(deploymentDocument(view))
-  const diff = await session.client(body).write<DiffView>('POST', '/api/v1/diff', { body })
+  const diff = await session
+    .client(body)
+    .write<DiffView>('POST', '/api/v1/diff', { body, query: { keepEdits: false } })
   // The document pins the version, which is not a real difference. Only the engine plan counts.
   const [preview = { path: view.path, unplanned: 'central did not request an engine plan' }] =
     diff.deployments ?? []

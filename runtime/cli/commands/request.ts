@@ -16,7 +16,7 @@ import { renderEvidence } from '../output/evidence-text.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { type QueueFlags, urgentOption, urgentQuery } from '../queue-options.ts'
 import { repeated, usageError } from '../arguments.ts'
-import { addMergeOptions, type ManifestFlags, manifestQuery } from '../manifest-options.ts'
+import { addMergeOptions, type ManifestFlags, manifestQuery, mergeHeaders } from '../manifest-options.ts'
 
 interface CreateOptions extends ManifestFlags {
   readonly title?: string
@@ -71,7 +71,11 @@ function declareCreate(request: CliCommand): void {
       const body = { title, submit, ...(await contentOf(path, entries, options)) }
       const made = await session
         .client()
-        .write<RequestView>('POST', '/api/v1/requests', { body: jsonBody(body), query })
+        .write<RequestView>('POST', '/api/v1/requests', {
+          body: jsonBody(body),
+          query,
+          headers: mergeHeaders(options),
+        })
       await session.print(printableItem(made, requestColumns, `request/${made.id}`))
       printWarnings(session.io, made)
       printNextStep(session, made)

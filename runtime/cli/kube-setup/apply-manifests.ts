@@ -6,7 +6,7 @@ import { SOURCES_MEDIA_TYPE } from '../../core/contract/rest-terms.ts'
 import type { JobView } from '../../core/contract/views.ts'
 import type { ManifestSource } from '../../core/manifest/manifest-document.ts'
 import { printWarnings } from '../cli-io.ts'
-import { manifestQuery } from '../manifest-options.ts'
+import { mergeQuery } from '../manifest-options.ts'
 import { unlessRefused } from './refusals.ts'
 import type { SetupPorts } from './keep-secret.ts'
 import { invalidSetup, type PlannedBinding } from './setup-plan.ts'
@@ -21,7 +21,7 @@ export async function applyManifests(
 ): Promise<'declared' | 'pending'> {
   if (sources.length === 0) return 'declared'
   const body = { type: SOURCES_MEDIA_TYPE, text: JSON.stringify({ sources }) }
-  const query = { request: true, ...manifestQuery({ file: [], keepEdits: true, skipRejected: true }) }
+  const query = { request: true, ...mergeQuery({}) }
   const headers = messageHeaders(SETUP_MESSAGE)
   const result = await client.write<JobView | RequestView>('POST', '/api/v1/apply', { body, query, headers })
   printWarnings({ note: print }, result)

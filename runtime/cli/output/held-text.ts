@@ -1,11 +1,13 @@
 import type { DiffView, GroupView, HeldView, JobView, RolledBackView } from '../../core/contract/views.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Body, Client } from '../client/client.ts'
+import type { Query } from '../../client/requester.ts'
 import { finishWrite, untilEnded } from '../follow-job.ts'
 import type { Session } from '../session.ts'
 import { jobRoute } from '../client/routes.ts'
 import { versionText } from '../../lib/text/version-text.ts'
 import { commandOf, REVERSALS, statusOf } from '../../core/contract/group-status.ts'
+import { namesText } from './render-diff.ts'
 import { rolloutHelp } from './rollout-help.ts'
 
 /** Describes a held path in one line: the head version, why it is not running, and the version that nodes run. */
@@ -38,7 +40,7 @@ export function discardCommand(group: GroupView): string | undefined {
 /** The manifests of an apply, and how central merged them. */
 interface Applied {
   readonly body: Body
-  readonly query?: { readonly keepEdits: boolean | undefined }
+  readonly query?: Query
 }
 
 /** A ConfigSet that was just applied but that a group does not run. */
@@ -82,6 +84,20 @@ export async function warnOfMissingValues(
   })
   for (const one of missing)
     io.note(`warning: ${one.group} does not run all applied values: ${heldText(one)}`)
+}
+
+/** Throws `KONOR_CLI_ROLLOUT_FAILED` if a job left out a rejected value. */
+export async function refuseSkipped(client: Client, { id }: JobView): Promise<void> {
+  const { skipped = [] } = await client.get<JobView>(jobRoute(id))
+  if (skipped.length === 0) return
+  throw new KonorError(
+    'KONOR_CLI_ROLLOUT_FAILED',
+    'the files still have a rejected value, which does not run',
+    {
+      errors: skipped.map(({ path, keys }) => ({ message: `${path}: ${namesText(keys)}` })),
+      help: 'The other changes have rolled out. Revert or correct the value, or offer it again with --no-skip-rejected.',
+    },
+  )
 }
 
 /** Compares the manifests with the heads, but only if a path is held. Omits a path that only kept edits hold. */

@@ -54,8 +54,13 @@ export function renderDiff(diff: DiffView, io: Io): string {
   ].filter(part => part !== '')
   const { deployments = [] } = diff
   const plans = deployments.map(previewText).join('')
-  if (parts.length > 0 || deployments.some(mayChange)) return parts.join('') + plans
-  return plans + (diff.changed ? 'only metadata differs\n' : 'no changes\n')
+  const edits = diff.sets
+    .map(({ path, kept }) =>
+      kept ? `${visibleText(`configset${path} keeps the edit of ${namesText(kept)}`)}\n` : '',
+    )
+    .join('')
+  if (parts.length > 0 || deployments.some(mayChange)) return parts.join('') + edits + plans
+  return edits + plans + (diff.changed ? 'only metadata differs\n' : 'no changes\n')
 }
 
 /** Renders the differences between two named sides. Returns an empty string if there are none. */

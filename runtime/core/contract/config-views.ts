@@ -75,6 +75,7 @@ export const pathPageSchema = object(
       ...array(object({ key: text(), op: oneOf('added', 'changed', 'removed') })),
       description: 'the first 1,000 keys that differ from the last manifest',
     },
+    unrecorded: { ...boolean, description: 'true if no manifest is recorded for the ConfigSet' },
     /** Omitted if empty. */
     warnings: { ...mapOf(text()), description: 'warnings by key, for values that should be changed' },
   },

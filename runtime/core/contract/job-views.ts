@@ -223,6 +223,10 @@ export const jobSchema = object(
     deliversOutputs: flag("true if the job rolls out a deployment's outputs, which cannot be undone"),
     undoes: text('the ID of the job that this one undoes'),
     undoneBy: text('the ID of the job that undoes this one'),
+    skipped: {
+      ...array(object({ path: text(), keys: array(text()) })),
+      description: 'the rejected values that the manifests still have, and that the job left out',
+    },
     note: text(
       'what the state does not show: a replaced value, excused nodes, or the `delivery` of each group',
     ),

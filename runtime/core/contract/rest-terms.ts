@@ -77,3 +77,9 @@ export const ENGINE_STATE_BYTES_MAX = 24 * 1024 * 1024
 
 /** Maximum ConfigSets and groups in one comparison. */
 export const SIDES_MAX = 12
+
+/**
+ * With this in `Prefer`, `keepEdits=true` counts as the default. The CLI always sends that option, because a central
+ * up to 0.9.0 would end the edits without it. Such a central ignores the preference, but would refuse a new option.
+ */
+export const DEFAULT_MERGE_PREFERENCE = 'keep-edits=default'

@@ -314,6 +314,8 @@ export interface JumpOptions {
 export interface MergeOptions {
   /** Keeps each edited key that a manifest has not changed since it was last submitted. */
   readonly keepEdits?: boolean
+  /** The caller did not ask for `keepEdits`, so an urgent apply is never the pipeline's own. */
+  readonly keepsByDefault?: boolean
   /** Does not offer a rejected value again, unless the manifests correct its job. */
   readonly skipRejected?: boolean
   /** The ID, or the end of the ID, of a job whose undone or stopped values the manifests deliver again. */

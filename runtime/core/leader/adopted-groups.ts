@@ -160,14 +160,14 @@ export function refuseDefaultRollback(view: StateView, group: string): void {
 function revertError(view: StateView, group: string, reason: string): KonorError {
   const frozen = freezeOf(view) === null ? '' : ' It waits for `konor thaw`, unless you may end the freeze.'
   const preview = isAdopted(view, group)
-    ? '`konor diff -f FILE` shows what would change on the nodes.'
+    ? '`konor diff -f FILE --no-keep-edits` shows what would change on the nodes.'
     : 'Central does not know them, because the group has overrides.'
   return new KonorError(
     'KONOR_ENGINE_NOT_POSSIBLE',
     `group ${group} still runs the configuration from before the takeover: ${reason}`,
     {
       details: { group },
-      help: `Put the running values and your change into the manifests of the group's ConfigSets. ${preview} Then run \`konor apply -f FILE --urgent --message TEXT\`.${frozen}`,
+      help: `Put the running values and your change into the manifests of the group's ConfigSets. ${preview} Then run \`konor apply -f FILE --urgent --no-keep-edits --message TEXT\`.${frozen}`,
     },
   )
 }

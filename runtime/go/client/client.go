@@ -137,7 +137,7 @@ func (c *Client) Submit(ctx context.Context, asked Request) (*api.Job, error) {
 	return &job, nil
 }
 
-// Apply declares manifests as one job.
+// Apply declares manifests as one job. It keeps the edits of keys that the manifests do not change.
 func (c *Client) Apply(ctx context.Context, message string, documents ...api.Manifest) (*api.Job, error) {
 	return c.Submit(ctx, Request{Method: http.MethodPost, Path: "/api/v1/apply", Body: documents, Message: message})
 }

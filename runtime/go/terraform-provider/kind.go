@@ -193,7 +193,11 @@ func (c *cluster) declare(ctx context.Context, kind, name string, labels, spec m
 	if len(labels) > 0 {
 		document.Metadata["labels"] = labels
 	}
-	return c.Apply(ctx, applyMessage, document)
+	// The next plan would show an edit that central kept, so it would never be empty.
+	return c.Submit(ctx, client.Request{
+		Method: http.MethodPost, Path: "/api/v1/apply", Query: url.Values{"keepEdits": {"false"}},
+		Body: []api.Manifest{document}, Message: applyMessage,
+	})
 }
 
 func (c *cluster) post(ctx context.Context, route string) (*api.Job, error) {

@@ -136,7 +136,10 @@ function writeHeaders(method: string, config: FastifyContextConfig, operation: O
   ]
   if (!returnsJob(operation)) return writes
   writes.unshift(
-    header('Prefer', '`wait=SECONDS` delays the response until the job finishes or the time expires.'),
+    header(
+      'Prefer',
+      '`wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.',
+    ),
   )
   if (config.isVersioned !== true && method !== 'delete') return writes
   return [

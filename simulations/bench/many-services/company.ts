@@ -24,7 +24,6 @@ import {
 } from './repository.ts'
 import { POLL_MS, TeamClient, TIMEOUT_MS } from './team-client.ts'
 
-const KEEP_FLAGS = ['--keep-edits', '--skip-rejected']
 /** By default, the CLI abandons a request after 30 s. A slower one must become a figure. */
 const TIMEOUT_FLAGS = ['--timeout', `${TIMEOUT_MS / 1_000}s`]
 const LONG_POLL = { timeoutMs: TIMEOUT_MS, intervalMs: POLL_MS }
@@ -104,15 +103,7 @@ export class Company {
   async merge(service: number, scope: Scope): Promise<string> {
     const [files, prune] =
       scope === 'whole' ? [this.#files, ROOT] : [fileOf(this.#files, service), namespaceOf(service)]
-    const flags = [
-      '--request',
-      ...KEEP_FLAGS,
-      '--prune',
-      prune,
-      ...TIMEOUT_FLAGS,
-      '--message',
-      'Change a setting',
-    ]
+    const flags = ['--request', '--prune', prune, ...TIMEOUT_FLAGS, '--message', 'Change a setting']
     const output = await outputOf(this.spawn('apply', 'apply', '-f', files, ...flags, '-o', 'name'), [0])
     const job = /^job\/(\w+)$/m.exec(output)?.[1]
     if (job === undefined) throw new Error(`konor apply printed no job: ${output}`)
@@ -121,10 +112,7 @@ export class Company {
 
   /** Runs the guide's `konor diff`, which must find a change. */
   async diff(): Promise<void> {
-    await outputOf(
-      this.spawn('read', 'diff', '-f', this.#files, ...KEEP_FLAGS, '--prune', ROOT, ...TIMEOUT_FLAGS),
-      [1],
-    )
+    await outputOf(this.spawn('read', 'diff', '-f', this.#files, '--prune', ROOT, ...TIMEOUT_FLAGS), [1])
   }
 
   /** The command exits with 1 if a group has a `fail`, so its report shows that it ran. */

@@ -2,7 +2,7 @@
 
 import { type DeclareBody, ROLLBACK_ACTION, UNDO_ACTION } from './declare-body.ts'
 
-export const APPLY_BY_REQUEST = 'konor apply -f FILE --request --keep-edits'
+export const APPLY_BY_REQUEST = 'konor apply -f FILE --request'
 
 export function approvalAdvice({ sets, documents = [], job, action }: DeclareBody): string {
   if (documents.some(({ declare }) => declare === null)) return 'a request cannot delete, so ask an operator'
@@ -11,11 +11,11 @@ export function approvalAdvice({ sets, documents = [], job, action }: DeclareBod
   const [set] = sets
   if (set !== undefined && (action === UNDO_ACTION || action === ROLLBACK_ACTION))
     return rollbackAdvice(set.path)
-  if (action === 'job.retry') return `${APPLY_BY_REQUEST} --skip-rejected --redeliver JOB`
+  if (action === 'job.retry') return `${APPLY_BY_REQUEST} --redeliver JOB`
   const isUrgent = job.immediate === 'urgent'
   if (set === undefined || action === 'apply')
     return isUrgent
-      ? 'run konor request create -f FILE --submit, repeating any --keep-edits and --skip-rejected, and publish it with --urgent. The admin role can skip the approvals with konor request publish ID --urgent --message TEXT --break-glass REASON'
+      ? 'run konor request create -f FILE --submit, and publish it with --urgent. The admin role can skip the approvals with konor request publish ID --urgent --message TEXT --break-glass REASON'
       : `run konor apply --request with the same files and flags${job.ignoresRequests ? ', except --ignore-requests' : ''}`
   const isRemoval = job.edits?.every(edit => edit.set.length === 0) === true
   const request = requestCommand(set.path, isRemoval)

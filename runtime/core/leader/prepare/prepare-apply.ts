@@ -67,7 +67,6 @@ import {
   type Merges,
   ownEntriesOf,
   refuseUnkeptEdits,
-  refuseUnrecorded,
   withKeptEdits,
 } from './manifests/merge-edits.ts'
 import { type LayerMerge, withKeptLayers } from './manifests/missing-layers.ts'
@@ -229,7 +228,7 @@ function validatedApply(
   const { merges, layers, declared } = documentsToDeclare(preparation, request, open, pathRequests, implied)
   // Resealing does not change a value's validity.
   if (request.action !== SEAL_ACTION) refuseInvalidFlags(preparation, declared, pathRequests)
-  const ownEntries = ownEntriesOf(preparation, declared, merges)
+  const ownEntries = ownEntriesOf(declared, merges)
   const edits = pathRequests.flatMap(({ edit }) => edit ?? [])
   const orders = registry.applyHooks.flatMap(
     hook => hook.validate?.(preparation, request, declared, edits) ?? [],
@@ -277,15 +276,8 @@ function mergesOf(
     }
   const { keepEdits = false } = request.options
   const manifests = manifestsAmong(given, pathRequests)
-  if (keepEdits) refuseUnrecorded(preparation, manifests)
   const all = [...manifests, ...pruned.map(one => ({ ...one, isPruned: keepEdits }))]
-  const merged = mergeManifests(
-    preparation,
-    request.caller.principal,
-    all,
-    request.options,
-    given.filter(one => one.kind === 'Group'),
-  )
+  const merged = mergeManifests(preparation, request.caller.principal, all, request.options, given)
   if (request.review === undefined) return merged
   return { ...merged, merges: limitedMerges(preparation, request.review, all, merged.merges) }
 }

@@ -5252,7 +5252,13 @@ type Job struct {
 	} `json:"plan"`
 	Reason  *string           `json:"reason,omitempty"`
 	Request *PublishedRequest `json:"request,omitempty"`
-	State   JobState          `json:"state"`
+
+	// Skipped the rejected values that the manifests still have, and that the job left out
+	Skipped []struct {
+		Keys []string `json:"keys"`
+		Path string   `json:"path"`
+	} `json:"skipped,omitempty"`
+	State JobState `json:"state"`
 
 	// Summary What the job changed, in one line of at most 200 characters. It contains no values and names only resources that the caller may see. Responses to writes omit it. The wording may change.
 	Summary *string `json:"summary,omitempty"`
@@ -5884,6 +5890,9 @@ type Path struct {
 		Plus    []int64 `json:"plus,omitempty"`
 		Version int64   `json:"version"`
 	} `json:"startsFrom,omitempty"`
+
+	// Unrecorded true if no manifest is recorded for the ConfigSet
+	Unrecorded *bool `json:"unrecorded,omitempty"`
 
 	// UpdatedAt ISO 8601, UTC
 	UpdatedAt time.Time `json:"updatedAt"`
@@ -7957,7 +7966,7 @@ type PostAdminRollbackParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -8115,10 +8124,10 @@ type PostApplyParams struct {
 	// ForcePrune prune even if more than half of these ConfigSets are deleted
 	ForcePrune *bool `form:"forcePrune,omitempty" json:"forcePrune,omitempty"`
 
-	// KeepEdits keep each edited key that its manifest has not changed since the last apply
+	// KeepEdits keep each edited key that its manifest has not changed since the last apply. The default is true, except with `ifSpec` or `If-Match`
 	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
 
-	// SkipRejected with `keepEdits`, do not offer a rejected value again
+	// SkipRejected with `keepEdits`, do not offer a rejected value again. The default is that of `keepEdits`
 	SkipRejected *bool `form:"skipRejected,omitempty" json:"skipRejected,omitempty"`
 
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
@@ -8136,7 +8145,7 @@ type PostApplyParams struct {
 	// Request if the manifests need approval, respond with 201 and a submitted change request. Replaces the caller's earlier such requests
 	Request *bool `form:"request,omitempty" json:"request,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -8509,7 +8518,7 @@ type DeleteChecksNameParams struct {
 	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -8604,7 +8613,7 @@ type DeleteConfigPathListParams struct {
 	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
 	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -8677,7 +8686,7 @@ type PatchConfigPathListParams struct {
 	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -8719,7 +8728,7 @@ type DeleteConfigPathKeyParams struct {
 	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -8782,7 +8791,7 @@ type PutConfigPathKeyParams struct {
 	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -8839,7 +8848,7 @@ type PostDeployParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -8924,7 +8933,7 @@ type DeleteDeploymentsPathParams struct {
 	// Forget remove the deployment without running its engine, so its resources may still exist. Requires the publisher role
 	Forget *bool `form:"forget,omitempty" json:"forget,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -8963,7 +8972,7 @@ type PostDeploymentsPathRollbackParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -8984,7 +8993,7 @@ type PostDeploymentsPathRolloutAbortParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9005,7 +9014,7 @@ type PostDeploymentsPathRolloutPromoteParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9026,7 +9035,7 @@ type PostDeploymentsPathRolloutRetryParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9047,7 +9056,7 @@ type PostDeploymentsPathStatePushParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9079,10 +9088,10 @@ type PostDiffParams struct {
 	// ForcePrune prune even if more than half of these ConfigSets are deleted
 	ForcePrune *bool `form:"forcePrune,omitempty" json:"forcePrune,omitempty"`
 
-	// KeepEdits keep each edited key that its manifest has not changed since the last apply
+	// KeepEdits keep each edited key that its manifest has not changed since the last apply. The default is true, except with `ifSpec` or `If-Match`
 	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
 
-	// SkipRejected with `keepEdits`, do not offer a rejected value again
+	// SkipRejected with `keepEdits`, do not offer a rejected value again. The default is that of `keepEdits`
 	SkipRejected *bool `form:"skipRejected,omitempty" json:"skipRejected,omitempty"`
 
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
@@ -9244,7 +9253,7 @@ type PostGitopsSyncParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9313,7 +9322,7 @@ type DeleteGroupsNameParams struct {
 	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9432,7 +9441,7 @@ type PostGroupsNameRollbackParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9453,7 +9462,7 @@ type PostGroupsNameRolloutAbortParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9474,7 +9483,7 @@ type PostGroupsNameRolloutKeepParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9495,7 +9504,7 @@ type PostGroupsNameRolloutPauseParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9516,7 +9525,7 @@ type PostGroupsNameRolloutPromoteParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9537,7 +9546,7 @@ type PostGroupsNameRolloutResumeParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9561,7 +9570,7 @@ type PostGroupsNameRolloutRetryParams struct {
 	// IgnoreRequests the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group
 	IgnoreRequests *bool `form:"ignoreRequests,omitempty" json:"ignoreRequests,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9582,7 +9591,7 @@ type PostGroupsNameRolloutSkipWaitParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9682,7 +9691,7 @@ type PostImportParams struct {
 	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9748,7 +9757,7 @@ type PostJobsIDCancelParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9790,7 +9799,7 @@ type PostJobsIDRetryParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9823,7 +9832,7 @@ type PostJobsIDUndoParams struct {
 	// DryRun change nothing, and return the effective change in each group
 	DryRun *bool `form:"dryRun,omitempty" json:"dryRun,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -9965,7 +9974,7 @@ type DeleteNamespacesNameParams struct {
 	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -10172,7 +10181,7 @@ type DeleteOffersNameParams struct {
 	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -10243,10 +10252,10 @@ type PostPlanParams struct {
 	// ForcePrune prune even if more than half of these ConfigSets are deleted
 	ForcePrune *bool `form:"forcePrune,omitempty" json:"forcePrune,omitempty"`
 
-	// KeepEdits keep each edited key that its manifest has not changed since the last apply
+	// KeepEdits keep each edited key that its manifest has not changed since the last apply. The default is true, except with `ifSpec` or `If-Match`
 	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
 
-	// SkipRejected with `keepEdits`, do not offer a rejected value again
+	// SkipRejected with `keepEdits`, do not offer a rejected value again. The default is that of `keepEdits`
 	SkipRejected *bool `form:"skipRejected,omitempty" json:"skipRejected,omitempty"`
 
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
@@ -10321,7 +10330,7 @@ type DeletePoliciesNameParams struct {
 	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -10363,7 +10372,7 @@ type PostPromotionsParams struct {
 	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -10537,10 +10546,10 @@ type PostRequestsParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// KeepEdits keep each edited key that its manifest has not changed since the last apply
+	// KeepEdits keep each edited key that its manifest has not changed since the last apply. The default is true, except with `ifSpec` or `If-Match`
 	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
 
-	// SkipRejected with `keepEdits`, do not offer a rejected value again
+	// SkipRejected with `keepEdits`, do not offer a rejected value again. The default is that of `keepEdits`
 	SkipRejected *bool `form:"skipRejected,omitempty" json:"skipRejected,omitempty"`
 
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
@@ -10567,10 +10576,10 @@ type PostRequestsPreviewParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// KeepEdits keep each edited key that its manifest has not changed since the last apply
+	// KeepEdits keep each edited key that its manifest has not changed since the last apply. The default is true, except with `ifSpec` or `If-Match`
 	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
 
-	// SkipRejected with `keepEdits`, do not offer a rejected value again
+	// SkipRejected with `keepEdits`, do not offer a rejected value again. The default is that of `keepEdits`
 	SkipRejected *bool `form:"skipRejected,omitempty" json:"skipRejected,omitempty"`
 
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
@@ -10609,10 +10618,10 @@ type PutRequestsIDParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// KeepEdits keep each edited key that its manifest has not changed since the last apply
+	// KeepEdits keep each edited key that its manifest has not changed since the last apply. The default is true, except with `ifSpec` or `If-Match`
 	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
 
-	// SkipRejected with `keepEdits`, do not offer a rejected value again
+	// SkipRejected with `keepEdits`, do not offer a rejected value again. The default is that of `keepEdits`
 	SkipRejected *bool `form:"skipRejected,omitempty" json:"skipRejected,omitempty"`
 
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
@@ -10772,7 +10781,7 @@ type DeleteRulesNameParams struct {
 	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -10830,7 +10839,7 @@ type DeleteSchemasNameParams struct {
 	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -11080,7 +11089,7 @@ type DeleteSourcesNameParams struct {
 	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -11156,7 +11165,7 @@ type DeleteTeamsNameParams struct {
 	// Force delete even a ConfigSet that a group uses, a group that has nodes, or a Namespace that still protects resources
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
-	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
+	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.

@@ -49,7 +49,7 @@ export function OrderReview({ order, command, before, isReadable, refuse, childr
   const submitOrder = async (): Promise<void> => {
     try {
       await assertNoConcurrentChange(path, agreed)
-      lastOrdered.set(await send<JobView>('POST', '/apply', { body: order }))
+      lastOrdered.set(await send<JobView>('POST', '/apply?keepEdits=false', { body: order }))
       navigate(deploymentHref(path))
       window.scrollTo(0, 0)
     } catch (thrown) {
@@ -162,7 +162,7 @@ function usePreview(order: Order, refuse: OrderReviewProps['refuse']) {
     setRequested(request)
     refuse(undefined)
     try {
-      const diff = await send<DiffView>('POST', '/diff', { body: order })
+      const diff = await send<DiffView>('POST', '/diff?keepEdits=false', { body: order })
       setRequested(now => (now === request ? { of, diff } : now))
     } catch (thrown) {
       setRequested(now => (now === request ? undefined : now))

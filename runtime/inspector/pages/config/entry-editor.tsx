@@ -107,7 +107,7 @@ function ManifestDifference({ edited }: Required<Pick<SetPage, 'edited'>>) {
     <p class="quiet">
       This ConfigSet differs from its last manifest in {plural(edited.length, 'key')}.{' '}
       {removed.length > 0 && `Removed: ${namesText(removed)}. `}
-      An apply without <code>--keep-edits</code> reverts the edits.
+      An apply keeps each edit until the manifest changes that key.
     </p>
   )
 }

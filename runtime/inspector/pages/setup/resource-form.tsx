@@ -73,7 +73,9 @@ export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
     } catch (thrown) {
       if (!(thrown instanceof Problem) || !thrown.needsRequest) throw thrown
       const body = { documents: yaml ?? [document] }
-      const { diff } = await send<{ readonly diff: DiffView }>('POST', '/requests/preview', { body })
+      const { diff } = await send<{ readonly diff: DiffView }>('POST', '/requests/preview?keepEdits=false', {
+        body,
+      })
       setReviewed({ of, diff, needsRequest: true })
     }
   }
@@ -97,7 +99,11 @@ function sendApply<Answer>(
   query: Readonly<Record<string, string>>,
   message = '',
 ): Promise<Answer> {
-  const search = new URLSearchParams({ ...query, ...(base?.specDigest && { ifSpec: base.specDigest }) })
+  const search = new URLSearchParams({
+    ...query,
+    keepEdits: 'false',
+    ...(base?.specDigest && { ifSpec: base.specDigest }),
+  })
   return send('POST', `/apply?${search}`, {
     message,
     ...(yaml === undefined ? { body: document } : { yaml }),
@@ -112,7 +118,7 @@ function Review(props: ResourceFormProps & Reviewed) {
     await assertNameIsFree(props)
     const body = { title: message, documents: yaml ?? [document], ifSpec: base?.specDigest, submit: true }
     const { id } = needsRequest
-      ? await send<JobView>('POST', '/requests', { body })
+      ? await send<JobView>('POST', '/requests?keepEdits=false', { body })
       : await sendApply<JobView>(props, {}, message)
     done()
     navigate(needsRequest ? `/requests/${id}` : href)

@@ -14,6 +14,7 @@ import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { readerOf } from '../consistency.ts'
 import { requireFullAccess, shownDiff, shownPlan } from '../guard-reads.ts'
+import { mergeOptionsOf } from '../merge-options.ts'
 import { acceptManifestBodies, type ManifestBody } from '../parse-request.ts'
 import {
   allowJumpQuery,
@@ -68,20 +69,12 @@ const manifestQuery = {
   ...allowJumpQuery,
 }
 
-function manifestOptions({
-  prune: prefix,
-  forcePrune = false,
-  keepEdits = false,
-  skipRejected,
-  redeliver,
-  allowJump,
-}: ManifestQuery): Pick<ApplyOptions, 'prune' | 'allowJump'> & MergeOptions {
-  const merge = {
-    keepEdits,
-    ...(skipRejected && { skipRejected }),
-    ...(redeliver && { redeliver }),
-    ...(allowJump && { allowJump }),
-  }
+function manifestOptions(
+  request: FastifyRequest<{ Querystring: ManifestQuery }>,
+  specDigest?: string,
+): Pick<ApplyOptions, 'prune' | 'allowJump'> & MergeOptions {
+  const { prune: prefix, forcePrune = false, allowJump } = request.query
+  const merge = { ...mergeOptionsOf(request, specDigest), ...(allowJump && { allowJump }) }
   if (prefix === undefined) return merge
   if (prefix === '/' || isPath(prefix.replace(/\/$/, '')))
     return { ...merge, prune: { prefix, isForced: forcePrune } }
@@ -125,7 +118,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
         ...(supersede === undefined ? {} : { supersede }),
         ...(urgent === undefined ? {} : { urgent }),
         ...(ignoreRequests === true && { ignoreRequests }),
-        ...manifestOptions(request.query),
+        ...manifestOptions(request, request.query.ifSpec),
         ...(request.query.request === true && { request: true }),
       }
       if (dryRun === true) return dryRunResponse(context, request, sources, options)
@@ -186,7 +179,7 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
     config: { takesManifests: true, isPreview: true },
   } as const
   const preview = (request: FastifyRequest<{ Body: ManifestBody; Querystring: ManifestQuery }>) =>
-    control.preview(request.body.sources, callerOf(request), manifestOptions(request.query))
+    control.preview(request.body.sources, callerOf(request), manifestOptions(request))
 
   addRoute(app, 'POST', '/api/v1/plan', {
     ...common,

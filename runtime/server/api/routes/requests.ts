@@ -4,7 +4,7 @@ import { requestAddress } from '../../../../actors/domain/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { isPath } from '../../../../actors/domain/names.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
-import type { RequestContent, RequestStep } from '../../../core/contract/writes.ts'
+import type { MergeOptions, RequestContent, RequestStep } from '../../../core/contract/writes.ts'
 import {
   requestProgressSchema,
   type RequestView,
@@ -31,6 +31,7 @@ import type { ApiContext } from '../api-context.ts'
 import { viewDenied } from '../../../core/governance/reader.ts'
 import { setRouteDefaults } from '../route-defaults.ts'
 import { MANIFEST_BODY_BYTES_MAX } from '../../../core/contract/rest-terms.ts'
+import { mergeOptionsOf } from '../merge-options.ts'
 import { callerOf, callerForSecondWrite } from '../authenticate.ts'
 import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { shownRequest, shownRequestDiff } from '../guard-reads.ts'
@@ -95,8 +96,7 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
       const condition = request.body.ifSpec && { ifSpec: request.body.ifSpec }
       const made = await control.createRequest(
         {
-          ...contentOf(request.body),
-          ...request.query,
+          ...contentWithOptions(request, request.body.ifSpec),
           ...condition,
           ...(request.body.emergency && { isEmergency: true }),
         },
@@ -124,7 +124,7 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
     async handler(request) {
       const { id } = request.params
       const caller = callerOf(request)
-      const found = await control.editRequest(id, { ...contentOf(request.body), ...request.query }, caller)
+      const found = await control.editRequest(id, contentWithOptions(request), caller)
       return request.body.submit === true && found.state !== 'pending-review'
         ? control.stepRequest(id, 'submit', {}, callerForSecondWrite(caller))
         : found
@@ -166,10 +166,7 @@ function previewRoute(app: FastifyInstance, context: ApiContext): void {
     config: { isPreview: true },
     bodyLimit,
     async handler(request) {
-      const diff = await context.control.previewRequest(
-        { ...contentOf(request.body), ...request.query },
-        callerOf(request),
-      )
+      const diff = await context.control.previewRequest(contentWithOptions(request), callerOf(request))
       return previewResponse(context, request, diff)
     },
   })
@@ -336,6 +333,15 @@ export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void
       return { ...control.whoAmI(caller), ...(unless ? { unless } : {}) }
     },
   })
+}
+
+/** Only manifests merge, so changes of single keys get no default. */
+function contentWithOptions(
+  request: FastifyRequest<{ Body: Infer<typeof body>; Querystring: MergeOptions }>,
+  specDigest?: string,
+): ReturnType<typeof contentOf> {
+  const content = { ...contentOf(request.body), ...request.query }
+  return content.sources.length === 0 ? content : { ...content, ...mergeOptionsOf(request, specDigest) }
 }
 
 function contentOf({

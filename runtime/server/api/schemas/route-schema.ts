@@ -208,9 +208,13 @@ export function pageQuery<Own extends Members = {}>(own?: Own): Schema<QueryOf<O
 export const keepEditsQuery = {
   keepEdits: {
     ...boolean,
-    description: 'keep each edited key that its manifest has not changed since the last apply',
+    description:
+      'keep each edited key that its manifest has not changed since the last apply. The default is true, except with `ifSpec` or `If-Match`',
   },
-  skipRejected: { ...boolean, description: 'with `keepEdits`, do not offer a rejected value again' },
+  skipRejected: {
+    ...boolean,
+    description: 'with `keepEdits`, do not offer a rejected value again. The default is that of `keepEdits`',
+  },
   redeliver: {
     ...text('with `keepEdits`, also deliver the undone or stopped values of this job'),
     pattern: '^[0-9a-z]{6,26}$',

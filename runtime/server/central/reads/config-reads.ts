@@ -136,8 +136,9 @@ async function editedField(
   reading: SchemaReading,
   { path, head, manifest }: ConfigSetContext,
   entries: PathView['entries'],
-): Promise<Pick<PathView, 'edited'>> {
-  if (manifest === undefined || manifest === head.digest) return {}
+): Promise<Pick<PathView, 'edited' | 'unrecorded'>> {
+  if (manifest === undefined) return { unrecorded: true }
+  if (manifest === head.digest) return {}
   const last = await reading.blobs.get(manifest)
   const opOf = (key: string): 'added' | 'changed' | 'removed' => {
     if (!Object.hasOwn(entries, key)) return 'removed'

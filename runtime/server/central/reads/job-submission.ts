@@ -298,17 +298,18 @@ function keptEdit(view: StateView, reader: ValueReader, cluster: Cluster): Submi
   return [{ path, keys: keys.slice(0, LISTED_MAX), text }]
 }
 
-/** Adds the rejected values that `skipRejected` left out to a job's note. */
+/** Adds the rejected values that `skipRejected` left out to a job. */
 export async function withSkippedValues(
   { view, blobs, reader }: LayerReading,
   shown: JobView,
 ): Promise<JobView> {
   const digest = contextAt(view, jobAddress(shown.id))?.submitted
   const record = digest && (await blobs.get(digest).catch(ignoreStorageError))
-  const named = Object.entries((record as SubmissionRecord | undefined)?.sets ?? {})
+  const skipped = Object.entries((record as SubmissionRecord | undefined)?.sets ?? {})
     .filter(([path]) => reader?.may('viewer', path) !== false)
-    .flatMap(([path, { skipped = [] }]) => skipped.map(key => `${key} in ${path}`))
-  if (named.length === 0) return shown
+    .flatMap(([path, { skipped: keys }]) => (keys ? { path, keys } : []))
+  if (skipped.length === 0) return shown
+  const named = skipped.flatMap(({ path, keys }) => keys.map(key => `${key} in ${path}`))
   const note = `skipped the rejected values of earlier jobs: ${keysText(named)}`
-  return { ...shown, note: [shown.note ?? [], note].flat().join('. ') }
+  return { ...shown, skipped, note: [shown.note ?? [], note].flat().join('. ') }
 }

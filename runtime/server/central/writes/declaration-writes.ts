@@ -44,6 +44,7 @@ import type { JobView } from '../../../core/contract/job-views.ts'
 import { asSliced, runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { type AmendApply, applyOrRequest } from './pipeline-requests.ts'
+import { isPipeline } from '../../../core/leader/prepare/manifests/urgent-applies.ts'
 import { loadAhead } from './load-ahead.ts'
 import { baseWarnings } from './base-warnings.ts'
 
@@ -158,7 +159,7 @@ async function applyDocuments(
       leader.view,
       job,
       // A pipeline's `wait --for=committed` also waits for the earlier jobs.
-      options.skipRejected === true ? [] : sets.map(({ path }) => path),
+      options.skipRejected === true && isPipeline(options) ? [] : sets.map(({ path }) => path),
     ),
     ...layerWarnings(prepared?.from, leader, caller.principal),
     ...unmatchedSelectorWarnings(leader.view, documents),

@@ -8,7 +8,7 @@ import { changedKeys } from '../../../core/manifest/edit-entries.ts'
 const WARNINGS_MAX = 20
 
 /**
- * Warns that `--keep-edits` does not keep the inputs of deployments. Central has no record of their last manifest, so
+ * Warns that an apply does not keep the inputs of deployments. Central has no record of their last manifest, so
  * an input counts as edited if another caller declared it, or if the manifest restores its previous value.
  */
 export function deploymentEditWarnings(view: StateView, orders: readonly PreparedOrder[]): readonly string[] {
@@ -24,7 +24,7 @@ export function deploymentEditWarnings(view: StateView, orders: readonly Prepare
         key => declared.by !== order.by || !fresh.has(key),
       )
       if (keys.length === 0) return []
-      return `${path}: the manifest overwrites ${keysText(keys)} (job ${declared.jobs[0]} by ${declared.by}). --keep-edits does not keep the inputs of a deployment, so copy an edit into the manifest`
+      return `${path}: the manifest overwrites ${keysText(keys)} (job ${declared.jobs[0]} by ${declared.by}). An apply does not keep the inputs of a deployment, so copy an edit into the manifest`
     })
     .slice(0, WARNINGS_MAX)
 }

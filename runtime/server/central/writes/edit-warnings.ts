@@ -13,6 +13,7 @@ import { versionsAt } from '../../../core/leader/job-scope.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { Merge, Merges } from '../../../core/leader/prepare/manifests/merge-edits.ts'
 import { visibleText } from '../../../lib/text/printable-text.ts'
+import { keptEditText } from './kept-edit-text.ts'
 
 const WARNINGS_MAX = 50
 const TITLE_LENGTH_MAX = 80
@@ -21,9 +22,9 @@ type Reading = Pick<Leader, 'view' | 'getBlob'>
 
 /** Lost edits come first, so that the limit hides the least important warnings. */
 const OUTCOMES = [
-  ['reverted', 'the manifest reverts', '. To keep edits, add --keep-edits'],
-  ['overwritten', 'the changed manifest overwrites', ''],
-  ['kept', 'keeping', '. To end the edit, copy it into the manifest or revert it'],
+  ['reverted', 'the manifest reverts'],
+  ['overwritten', 'the changed manifest overwrites'],
+  ['kept', 'keeping'],
 ] as const
 
 export async function editWarnings(
@@ -49,11 +50,12 @@ async function* allWarnings(leader: Reading, principal: string, merges: Merges):
   for (const { path, setBack } of visible)
     for (const { writer, keys } of setBack)
       yield `${path}: the manifest sets back the urgent change of ${keysText(keys)} (${originOf(leader.view, writer)})`
-  for (const [outcome, verb, advice] of OUTCOMES)
+  for (const [outcome, verb] of OUTCOMES)
     for (const merge of visible.filter(one => one[outcome].length > 0)) {
       const writers = await writersOf(leader, merge, merge[outcome])
       for (const writer of new Set(merge[outcome].map(key => writers.get(key)))) {
         const keys = merge[outcome].filter(key => writers.get(key) === writer)
+        const advice = outcome === 'kept' ? keptEditText(merge, keys) : ''
         yield `${merge.path}: ${verb} the edit of ${keysText(keys)} (${originOf(leader.view, writer)})${advice}`
       }
     }

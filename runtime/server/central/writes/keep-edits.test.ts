@@ -43,8 +43,8 @@ for (const keepEdits of [true, false])
       [
         `/dev: the changed manifest overwrites the edit of other (job ${later} by ${ADMIN.principal})`,
         keepEdits
-          ? `/dev: keeping ${edit}. To end the edit, copy it into the manifest or revert it`
-          : `/dev: the manifest reverts ${edit}. To keep edits, add --keep-edits`,
+          ? `/dev: keeping ${edit}: added is 2, and absent in the manifest; gone is absent, and 1 in the manifest; same is 2, and 1 in the manifest. To end the edit, copy it into the manifest, or run the apply with --no-keep-edits, which ends every edit`
+          : `/dev: the manifest reverts ${edit}`,
       ].sort(),
     )
     await pipeline.finish()
@@ -189,7 +189,7 @@ test('a deleted ConfigSet stays deleted, until its file was pruned and returns',
   t.deepEqual(await pipeline.declared('/x/b'), { k: 1 })
 })
 
-test('a ConfigSet from release 0.5.0 has no record, so only an equal manifest can keep edits', async t => {
+test('a ConfigSet from release 0.5.0 has no record, so the manifest sets its keys', async t => {
   const pipeline = await Pipeline.start(t)
   await pipeline.core.leader.submit(preparation => {
     const made = prepareApply(preparation, pipeline.core.request('apply'), [
@@ -198,10 +198,8 @@ test('a ConfigSet from release 0.5.0 has no record, so only an equal manifest ca
     const { manifests: _, ...body } = declarationOf(made.input)
     return { ...made, input: inputOf(ADMIN, 'declare', body) }
   })
-  await t.throwsAsync(merge(pipeline, files(set('/old', 'a: 2, b: 1, c: 1'))), {
-    message: /differ in \/old \(a, c\)$/,
-  })
-  await merge(pipeline, files(set('/old', 'a: 1, b: 1')))
+  await merge(pipeline, files(set('/old', 'a: 3, b: 1')))
+  t.deepEqual(await pipeline.declared('/old'), { a: 3, b: 1 })
   await pipeline.set('/old', { b: 5 })
   await merge(pipeline, files(set('/old', 'a: 2, b: 1')))
   t.deepEqual(await pipeline.declared('/old'), { a: 2, b: 5 })

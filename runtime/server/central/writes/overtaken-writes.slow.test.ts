@@ -37,6 +37,9 @@ const INCIDENT = { 'konor-message': 'incident' }
 const setLimit = (root: ApiCall, query = '') =>
   root('PUT', `config/shop/app/limit${query}`, { value: 0 }, INCIDENT)
 
+/** An apply that would end a kill switch. */
+const RESET = 'apply?keepEdits=false'
+
 const KILL_SWITCHES: Readonly<Record<string, (root: ApiCall) => ReturnType<ApiCall>>> = {
   'an urgent edit': root => setLimit(root, '?urgent=true'),
   'an urgent repeat of an edit': root => setLimit(root).then(() => setLimit(root, '?urgent=true')),
@@ -64,17 +67,17 @@ for (const [name, killSwitch] of Object.entries(KILL_SWITCHES))
     const central = await start(t)
     const { root } = central
     t.regex(
-      await uploadAround(central, 'apply', () => killSwitch(root)),
+      await uploadAround(central, RESET, () => killSwitch(root)),
       /urgent job \w+ changed limit in \/shop\/app after this write began/,
     )
     t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
-    t.is((await root('POST', 'apply', shop())).status, 202)
+    t.is((await root('POST', RESET, shop())).status, 202)
   })
 
 test('an apply that keeps edits passes a kill switch that arrives during its upload', async t => {
   const central = await start(t)
   const { root } = central
-  await uploadAround(central, 'apply?keepEdits=true&skipRejected=true', () => setLimit(root, '?urgent=true'))
+  await uploadAround(central, 'apply', () => setLimit(root, '?urgent=true'))
   t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
   t.like((await root('GET', 'config/shop/app/other')).body, { value: 1 })
 })
@@ -85,11 +88,11 @@ test('an apply does not prune a kill switch that arrives during its upload', asy
   await root('POST', 'apply', manifests('ConfigSet /shop/flags { entries: { checkout: true } }'))
   const killSwitch = () => root('PUT', 'config/shop/flags/checkout?urgent=true', { value: false }, INCIDENT)
   t.regex(
-    await uploadAround(central, 'apply?prune=/shop', killSwitch),
+    await uploadAround(central, `${RESET}&prune=/shop`, killSwitch),
     /urgent job \w+ changed checkout in \/shop\/flags/,
   )
   t.like((await root('GET', 'config/shop/flags/checkout')).body, { value: false })
-  t.regex(await uploadAround(central, 'apply?prune=/shop', async () => {}), /prune deletes ConfigSet/)
+  t.regex(await uploadAround(central, `${RESET}&prune=/shop`, async () => {}), /prune deletes ConfigSet/)
 })
 
 test('an apply does not end an undo that arrives during its upload', async t => {
@@ -99,7 +102,7 @@ test('an apply does not end an undo that arrives during its upload', async t => 
   await root('POST', 'apply', shop('limit: 0'), wait)
   const { body: bad } = await root('POST', 'apply', shop(), wait)
   t.regex(
-    await uploadAround(central, 'apply', () => root('POST', `jobs/${bad.id}/undo`)),
+    await uploadAround(central, RESET, () => root('POST', `jobs/${bad.id}/undo`)),
     /undo job \w+ changed limit/,
   )
   t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
@@ -120,7 +123,7 @@ async function startFollower(
   return { url, rootKey, advance: async (ms: number) => (nowMs += ms) }
 }
 
-for (const route of ['apply', 'apply?request=true'])
+for (const route of [RESET, `${RESET}&request=true`])
   test(`${route} does not end a kill switch that arrives during its upload to a follower`, async t => {
     const central = await start(t)
     const { root } = central
@@ -150,7 +153,7 @@ test('a quick apply through a lagging follower ends a kill switch that preceded 
   const index = central.control.index()
   const follower = await startFollower(t, central, () => index)
   t.is((await setLimit(root, '?urgent=true')).status, 202)
-  await uploadAround(follower, 'apply', async () => {})
+  await uploadAround(follower, RESET, async () => {})
   t.like((await root('GET', 'config/shop/app/limit')).body, { value: 5 })
 })
 
@@ -171,7 +174,12 @@ function applyWithRetry({ url, rootKey }: { url: string; rootKey: string }, outa
       throw new Error('fetch failed', { cause: Object.assign(new Error('reset'), { code: 'ECONNRESET' }) })
     },
   }).request(
-    { method: 'POST', path: '/api/v1/apply', body: { type: 'application/yaml', text: shop() } },
+    {
+      method: 'POST',
+      path: '/api/v1/apply',
+      query: { keepEdits: false },
+      body: { type: 'application/yaml', text: shop() },
+    },
     jsonOf,
   )
 }
@@ -234,7 +242,7 @@ test('a write of the CLI begins with its command', async t => {
   const fifo = join(directory, 'shop.yaml')
   execFileSync('mkfifo', [fifo])
   const env = { KONOR_URL: url, KONOR_API_KEY: rootKey }
-  const applied = runKonor(directory, ['apply', '-f', fifo], { env })
+  const applied = runKonor(directory, ['apply', '-f', fifo, '--no-keep-edits'], { env })
   // This returns once the command has opened its file.
   const file = await open(fifo, 'w')
   await setLimit(root, '?urgent=true')

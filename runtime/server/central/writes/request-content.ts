@@ -209,7 +209,7 @@ export function prepareContent(
     preparation,
     {
       ...request,
-      options: { ...request.options, ...optionsOf(content) },
+      options: { ...request.options, ...optionsOf(content), ...(content.pipeline && { request: true }) },
       ...(message !== '' && { caller: { ...request.caller, message } }),
       ...(content.evidence && { promotedFrom: content.evidence.from }),
     },
@@ -252,12 +252,14 @@ export function orRefusal<Result>(compute: () => Result): Result | KonorError {
 
 export function optionsOf({
   keepEdits,
+  keepsByDefault,
   skipRejected,
   redeliver,
   allowJump,
 }: MergeOptions & JumpOptions): MergeOptions & JumpOptions {
   return {
     ...(keepEdits && { keepEdits }),
+    ...(keepsByDefault && { keepsByDefault }),
     ...(skipRejected && { skipRejected }),
     ...(redeliver && { redeliver }),
     ...(allowJump && { allowJump }),

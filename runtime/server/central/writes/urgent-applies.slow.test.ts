@@ -61,7 +61,7 @@ for (const [subject, urgent, git] of [
   test(`an apply without keepEdits ends an urgent ${subject}, and names its job`, async t => {
     const { shop, run } = await open(t)
     const { id } = await shop.apply(urgent, URGENT)
-    t.regex(await run(shop.merge(REPOSITORY, {})), new RegExp(`job ${id}.*add --keep-edits`))
+    t.regex(await run(shop.merge(REPOSITORY, {})), new RegExp(`the manifest (reverts|ends) .*job ${id}`))
     t.is(await shop.checkout(), 'on')
     t.is(await run(shop.merge(REPOSITORY)), '')
   })

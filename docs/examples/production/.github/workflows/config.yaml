@@ -15,7 +15,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: konor validate -f config/
-      - run: konor diff -f config/ --keep-edits --skip-rejected --prune /shop || test $? -eq 1
+      - run: konor diff -f config/ --prune /shop || test $? -eq 1
   apply:
     if: github.event_name == 'push'
     runs-on: [self-hosted, konor-apply]
@@ -32,7 +32,7 @@ jobs:
           git fetch -q origin main
           git reset -q --hard FETCH_HEAD
           message=$(git log -1 --format='%h %an: %B' | LC_ALL=C sed -E '1s/^(.{200}).*/\1/' | head -c 1900)
-          job=$(konor apply -f config/ --request --keep-edits --skip-rejected --prune /shop --message "$message" -o name)
+          job=$(konor apply -f config/ --request --prune /shop --message "$message" -o name)
           echo "job=$job" >> "$GITHUB_OUTPUT"
   wait:
     needs: apply

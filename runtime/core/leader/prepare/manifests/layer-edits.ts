@@ -82,13 +82,12 @@ export function layerEditWarnings(preparation: Preparation, write: LayerWrite): 
         job => `group ${group.name}: ${verb} ${name(edits, job)}${advice}`,
       )
     const ended = (group.layerEdits ?? []).filter(one => !agreeOn(one, group, after))
-    const advice = request.options.keepEdits === true ? '' : '. To keep edits, add --keep-edits'
     return [
-      ...lines([...ended, ...setBackLayers(preparation, group, after, ended)], 'the manifest ends', advice),
+      ...lines([...ended, ...setBackLayers(preparation, group, after, ended)], 'the manifest ends'),
       ...lines(
         layers.kept.get(group.name) ?? [],
         'keeping',
-        '. To end the edit, copy it into the manifest or revert it',
+        '. To end the edit, copy it into the manifest, or run the apply with --no-keep-edits, which ends every edit',
       ),
       ...(layers.rolledBack.includes(group.name)
         ? [

@@ -14,8 +14,7 @@ import type { JobScope } from '../../../../../actors/job/context.ts'
 import type { ApplyOptions } from '../../../contract/writes.ts'
 import { readerOf } from '../../../governance/reader.ts'
 import { changedKeys } from '../../../manifest/edit-entries.ts'
-import type { Entries, GroupDocument, ManifestDocument } from '../../../manifest/manifest-document.ts'
-import { NO_ENTRIES } from '../../../planner/observed.ts'
+import type { Entries, ManifestDocument } from '../../../manifest/manifest-document.ts'
 import { keysText } from '../../committed-values.ts'
 import {
   changeOfJob,
@@ -29,7 +28,8 @@ import {
 } from '../../job-scope.ts'
 import type { Preparation } from '../../preparation.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
-import { keysEditedSince, type PathEntries, recordedEntries } from './manifest-records.ts'
+import { recordOrAssumed } from './assumed-record.ts'
+import { type PathEntries, recordedEntries } from './manifest-records.ts'
 import { type LayerMerge, layerMergeOf, type ManifestChanges, missingLayersOf } from './missing-layers.ts'
 import { heldKeys, type MissingValue, missingValuesOf, runningEdits } from './missing-values.ts'
 import { decideOnValues, type Decision, type MergedValue } from './resume-values.ts'
@@ -42,6 +42,9 @@ export interface Merge {
   readonly path: string
   /** The version of the head before the merge. */
   readonly base: number
+  readonly head: Entries
+  /** The last manifest. Without a record, it is the assumed one with `keepEdits`, and otherwise the head. */
+  readonly last: Entries
   /** The edited keys that the manifest does not change are `kept` with `keepEdits`, and otherwise `reverted`. */
   readonly kept: readonly string[]
   readonly reverted: readonly string[]
@@ -86,13 +89,19 @@ export function mergeManifests(
   principal: string,
   manifests: readonly Manifest[],
   options: ApplyOptions,
-  groups: readonly GroupDocument[] = [],
+  documents: readonly ManifestDocument[] = [],
 ): Merged {
   const { keepEdits = false, skipRejected = false, redeliver } = options
   if (!keepEdits && (skipRejected || redeliver !== undefined))
     throw new KonorError('KONOR_ENGINE_INVALID', 'skipRejected and redeliver require keepEdits')
   const reader = readerOf(preparation.view, principal)
-  const all = manifests.map(one => compare(preparation, one, reader.may('editor', one.path), keepEdits))
+  const lastOf = (one: Manifest): Entries =>
+    keepEdits && one.isPruned !== true
+      ? recordOrAssumed(preparation, one, documents)
+      : (recordedEntries(preparation, one.path) ?? declaredSet(preparation, one.path).entries)
+  const all = manifests.map(one =>
+    compare(preparation, one, lastOf(one), reader.may('editor', one.path), keepEdits),
+  )
   const changes: ManifestChanges = {
     hasNewValue: path => all.some(one => one.path === path && one.hasNewValue()),
     changedKeysOf: job =>
@@ -101,7 +110,8 @@ export function mergeManifests(
         return (own ? patchOf(preparation, path, own).keys : []).filter(isNew).map(key => ({ path, key }))
       }),
   }
-  const layers = (keepEdits ? groups : []).flatMap(one => missingLayersOf(preparation.view, one, changes))
+  const groups = keepEdits ? documents.filter(one => one.kind === 'Group') : []
+  const layers = groups.flatMap(one => missingLayersOf(preparation.view, one, changes))
   const decisions = decideOnValues(
     preparation,
     [...all.flatMap(({ values }) => values), ...layers],
@@ -109,7 +119,7 @@ export function mergeManifests(
     changes.changedKeysOf,
   )
   const isResuming = redeliver !== undefined || [...decisions.values()].includes('resumed')
-  const merges = all.map(({ path, values, displaced, setBack }): Merge => {
+  const merges = all.map(({ path, last, values, displaced, setBack }): Merge => {
     const decided = (decision: Decision): readonly MergedValue[] =>
       values.filter(one => decisions.get(one) === decision)
     const [unchanged, resumed] = [keysOf(decided('kept')), keysOf(decided('resumed'))]
@@ -118,9 +128,12 @@ export function mergeManifests(
       .map(one => ({ ...one, keys: one.keys.filter(key => !released.has(key)) }))
       .filter(({ keys }) => keys.length > 0)
     const rolledBack = new Set(rollbacks.flatMap(({ keys }) => keys))
+    const { version: base, entries: head } = declaredSet(preparation, path)
     return {
       path,
-      base: declaredSet(preparation, path).version,
+      base,
+      head,
+      last,
       kept: keepEdits ? unchanged : [],
       reverted: keepEdits ? [] : unchanged,
       overwritten: keysOf(
@@ -160,7 +173,7 @@ function keysOf(values: readonly MissingValue[]): readonly string[] {
   return values.map(({ key }) => key)
 }
 
-interface Comparison extends Pick<Merge, 'path' | 'displaced' | 'setBack'> {
+interface Comparison extends Pick<Merge, 'path' | 'last' | 'displaced' | 'setBack'> {
   /** The missing values of the last manifest. */
   readonly values: readonly MergedValue[]
   /** Whether the manifest differs from both the last one and the head. */
@@ -171,28 +184,31 @@ interface Comparison extends Pick<Merge, 'path' | 'displaced' | 'setBack'> {
 function compare(
   preparation: Preparation,
   { path, entries, isPruned }: Manifest,
+  last: Entries,
   isEditor: boolean,
   keepEdits: boolean,
 ): Comparison {
   const [head, agree] = [declaredSet(preparation, path).entries, agreeAt(preparation, path)]
-  const last = { path, entries: recordedEntries(preparation, path) ?? head }
   const held = keepEdits ? heldKeys(preparation, path) : new Set<string>()
   // A comparison by plaintext would confirm a viewer's guess about an earlier secret.
   const isUnchanged = (key: string): boolean =>
-    isEditor ? agree(key, last.entries, entries) : !changedKeys(last.entries, entries).has(key)
+    isEditor ? agree(key, last, entries) : !changedKeys(last, entries).has(key)
   const isNew = (key: string): boolean =>
     !agree(key, entries, head) && (isPruned === true || !isUnchanged(key))
   const actionOn = ({ key, state }: MissingValue): MergedValue['manifest'] => {
     if (isNew(key)) return 'changes'
     return state !== 'held' && agree(key, entries, head) ? 'adopts' : 'repeats'
   }
-  const values = missingValuesOf(preparation, last, held).map(one => ({ ...one, manifest: actionOn(one) }))
+  const values = missingValuesOf(preparation, { path, entries: last }, held).map(one => ({
+    ...one,
+    manifest: actionOn(one),
+  }))
   const corrected = values.filter(({ state, manifest }) => state === 'held' && manifest === 'changes')
   const displaced = runningEdits(preparation, { path, entries }, keysOf(corrected))
   const hasNewValue = (): boolean => [...changedKeys(head, entries)].some(isNew)
-  const unedited = [...changedKeys(head, entries)].filter(key => agree(key, last.entries, head))
+  const unedited = [...changedKeys(head, entries)].filter(key => agree(key, last, head))
   const setBack = isEditor ? setBackKeys(preparation, { path, entries }, unedited) : []
-  return { path, values, displaced, setBack, isNew, hasNewValue }
+  return { path, last, values, displaced, setBack, isNew, hasNewValue }
 }
 
 function setBackKeys(
@@ -240,8 +256,8 @@ export function withKeptEdits(
 }
 
 /** Returns the entries that a manifest submitted, in their stored form. `merged` is the sealed new head. */
-export function submittedEntries(preparation: Preparation, merge: Merge, merged: Entries): Entries {
-  return withValuesOf(merged, recordedEntries(preparation, merge.path) ?? NO_ENTRIES, undeclaredKeys(merge))
+export function submittedEntries(merge: Merge, merged: Entries): Entries {
+  return withValuesOf(merged, merge.last, undeclaredKeys(merge))
 }
 
 /** Returns the last manifest with the adopted keys, if there are any. */
@@ -259,7 +275,6 @@ export function withheldKeys({ kept, rollbacks, skipped }: Merge): readonly stri
 
 /** Returns the job's own entries for each path with withheld keys. They differ from the new head in just those keys. */
 export function ownEntriesOf(
-  preparation: Preparation,
   declared: readonly ManifestDocument[],
   merges: Merges,
 ): ReadonlyMap<string, Entries> {
@@ -267,32 +282,13 @@ export function ownEntriesOf(
   for (const { path, entries } of declared.filter(one => one.kind === 'ConfigSet')) {
     const merge = merges.get(path)
     if (merge === undefined || withheldKeys(merge).length === 0) continue
-    const submitted = submittedEntries(preparation, merge, entries)
+    const submitted = submittedEntries(merge, entries)
     own.set(
       path,
       merge.rollbacks.reduce((all, one) => withValuesOf(all, one.running, one.keys), submitted),
     )
   }
   return own
-}
-
-/** Without a record, a difference can be an edit or a change of the manifest. */
-export function refuseUnrecorded(preparation: Preparation, manifests: readonly PathEntries[]): void {
-  const differing = manifests.flatMap(manifest => {
-    const head = declaredSet(preparation, manifest.path)
-    if (head.deleted || recordedEntries(preparation, manifest.path) !== undefined) return []
-    const keys = keysEditedSince(preparation, manifest, head.entries)
-    return keys.length === 0 ? [] : `${manifest.path} (${keysText(keys)})`
-  })
-  if (differing.length === 0) return
-  throw new KonorError(
-    'KONOR_ENGINE_NOT_POSSIBLE',
-    `cannot keep edits: no earlier manifest is recorded, and the declared values differ in ${keysText(differing)}`,
-    {
-      details: { unrecorded: true },
-      help: 'Nothing was changed. Run `konor diff` without --keep-edits, and copy the values that must stay into the manifests. Then apply them once without --keep-edits.',
-    },
-  )
 }
 
 /** Throws if a job would stop a kept edit that is on its way, or deliver one that was stopped. */

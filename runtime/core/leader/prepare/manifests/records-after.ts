@@ -19,7 +19,7 @@ import {
   recordSealedLike,
 } from './manifest-records.ts'
 import { type Merge, type Merges, submittedEntries } from './merge-edits.ts'
-import { authorOf, makesEdits, originOf, urgentKeysField } from './urgent-applies.ts'
+import { authorOf, isPipeline, makesEdits, originOf, urgentKeysField } from './urgent-applies.ts'
 
 interface Write {
   readonly request: JobRequest
@@ -56,27 +56,27 @@ export function recordsAfter(
     const { urgentKeys = [] } = originOf(preparation.view, path)
     const origin = {
       by: authorOf(request),
-      ...(request.options.keepEdits === true && { isMerge: true as const }),
+      ...(isPipeline(request.options) && { isMerge: true as const }),
       ...urgentKeysField(urgentKeys.filter(key => kept.includes(key))),
     }
-    return [{ path, entries: submittedEntries(preparation, merge, heads.get(path) ?? {}), origin }]
+    return [{ path, entries: submittedEntries(merge, heads.get(path) ?? {}), origin }]
   })
   return [...edited, ...submitted]
 }
 
 /**
- * Returns the record beside which the changes of an urgent apply are edits. A ConfigSet without a record gets its
- * earlier entries as one, or the applied entries if it is new. `applied` is undefined if it ends up deleted.
+ * Returns the record beside which the changes of an urgent apply are edits. A ConfigSet without a record gets the
+ * base of its merge as one, or the applied entries if it is new. `applied` is undefined if it ends up deleted.
  */
 function recordBesideEdits(
   preparation: Preparation,
   request: JobRequest,
-  { path, kept }: Merge,
+  { path, kept, last }: Merge,
   applied: Entries | undefined,
   changes: ReadonlyMap<string, Change>,
 ): NewRecord[] {
   const head = declaredSet(preparation, path)
-  const record = recordedEntries(preparation, path) ?? (head.deleted ? applied : head.entries)
+  const record = recordedEntries(preparation, path) ?? (head.deleted ? applied : last)
   if (record === undefined) return []
   const set = { path, entries: applied ?? {} }
   const sealed = withSealed(preparation.seals, path, record, newlySealed(preparation, set))

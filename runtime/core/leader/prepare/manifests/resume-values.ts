@@ -125,5 +125,5 @@ function refuseHalfCommit(
 /** The manifests may have any path, and `--request` also works for those without approvals. */
 export function redeliverCommand(view: StateView, job: string): string {
   const hasApprovals = namespacePaths(view).some(path => approvalsIn(namespacesOf(view, path)) > 0)
-  return `konor apply -f DIR --keep-edits --skip-rejected --redeliver ${job}${hasApprovals ? ' --request' : ''}`
+  return `konor apply -f DIR --redeliver ${job}${hasApprovals ? ' --request' : ''}`
 }

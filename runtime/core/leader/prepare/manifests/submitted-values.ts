@@ -7,10 +7,8 @@ import { contextAt } from '../../../kernel/actor-record.ts'
 import type { StateView } from '../../../kernel/kernel-state.ts'
 import { canonicalForm, mapInBlob } from '../../../manifest/canonical-entries.ts'
 import type { Entries, ManifestDocument } from '../../../manifest/manifest-document.ts'
-import { NO_ENTRIES } from '../../../planner/observed.ts'
 import { editTo, versionOfJob, versionsAt } from '../../job-scope.ts'
 import type { Preparation, ValueReading } from '../../preparation.ts'
-import { recordedEntries } from './manifest-records.ts'
 import { type Merged, undeclaredKeys } from './merge-edits.ts'
 import { undoneBy } from './missing-layers.ts'
 
@@ -41,7 +39,7 @@ export function recordSubmission(
     if (versioned.has(path) && keys.length + skipped.length === 0) return []
     const set = {
       version: merge.base + Number(versioned.has(path)),
-      ...(keys.length > 0 && { edit: editTo(recordedEntries(preparation, path) ?? NO_ENTRIES, keys) }),
+      ...(keys.length > 0 && { edit: editTo(merge.last, keys) }),
       ...(skipped.length > 0 && { skipped }),
     }
     return [[path, set]]

@@ -4,6 +4,7 @@ import { configSetAddress } from '../../../../../actors/domain/address.ts'
 import { jobAddress } from '../../../../../actors/domain/addresses.ts'
 import type { ManifestOrigin, VersionEntry } from '../../../../../actors/configset/statechart.ts'
 import type { JobContext } from '../../../../../actors/job/context.ts'
+import type { ApplyOptions } from '../../../contract/writes.ts'
 import { contextAt } from '../../../kernel/actor-record.ts'
 import type { StateView } from '../../../kernel/kernel-state.ts'
 import { MANIFEST_ACTIONS } from '../../commands/declare-body.ts'
@@ -20,14 +21,23 @@ export function authorOf({ author, caller }: JobRequest): string {
   return author ?? caller.principal
 }
 
+/** A pipeline asks for `keepEdits` or for `request`. Any other apply may come from a laptop. */
+export function isPipeline({ keepEdits, keepsByDefault, request }: ApplyOptions): boolean {
+  return keepEdits === true && (keepsByDefault !== true || request === true)
+}
+
 /**
  * Whether manifests leave the records of these paths unchanged. Only the pipeline's own urgent apply replaces them: it
- * has `keepEdits`, and its author wrote one of the records.
+ * asks for `keepEdits`, and its author wrote one of the records.
  */
 export function makesEdits(view: StateView, request: JobRequest, paths: readonly string[]): boolean {
-  const { urgent, keepEdits } = request.options
+  const { urgent, keepEdits, keepsByDefault } = request.options
   if (urgent !== true || !MANIFEST_ACTIONS.has(request.action)) return false
-  return keepEdits !== true || paths.every(path => recordAuthor(view, path) !== authorOf(request))
+  return (
+    keepEdits !== true ||
+    keepsByDefault === true ||
+    paths.every(path => recordAuthor(view, path) !== authorOf(request))
+  )
 }
 
 /** A record from before fold version 34 has no author, but it usually equals the version that its job declared. */

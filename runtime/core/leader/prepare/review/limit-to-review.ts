@@ -12,11 +12,13 @@ import { changedKeys } from '../../../manifest/edit-entries.ts'
 import {
   addressOfDocument,
   type ConfigSetDocument,
+  type Entries,
   type ManifestDocument,
 } from '../../../manifest/manifest-document.ts'
 import { undeliveredKeys, withValuesOf } from '../../job-scope.ts'
 import type { Preparation } from '../../preparation.ts'
-import { keysEditedSince, type PathEntries, recordedEntries } from '../manifests/manifest-records.ts'
+import { recordOrAssumed } from '../manifests/assumed-record.ts'
+import { keysEditedSince, type PathEntries } from '../manifests/manifest-records.ts'
 import { type Merges, undeclaredKeys, withheldKeys } from '../manifests/merge-edits.ts'
 import type { JobIntent } from '../plan/plan-job.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
@@ -35,7 +37,14 @@ export function rebasedDocuments(
   return documents.flatMap((document): ManifestDocument[] => {
     if (document.kind === 'ConfigSet') {
       const asked = pathRequests.find(({ path }) => path === document.path)
-      return asked?.edit ? [document] : rebasedSet(preparation, review, document, asked === undefined)
+      return asked?.edit
+        ? [document]
+        : rebasedSet(
+            preparation,
+            review,
+            document,
+            asked ? undefined : recordOrAssumed(preparation, document),
+          )
     }
     const address = addressOfDocument(document)
     const { before, after } = review.documents[address] ?? {}
@@ -43,11 +52,12 @@ export function rebasedDocuments(
   })
 }
 
+/** @param record The last manifest. Undefined if the document is no manifest. */
 function rebasedSet(
   preparation: Preparation,
   review: Review,
   document: ConfigSetDocument,
-  isManifest: boolean,
+  record: Entries | undefined,
 ): ConfigSetDocument[] {
   const { path } = document
   const [head, reviewed, agree] = [
@@ -57,7 +67,7 @@ function rebasedSet(
   ]
   if (head.deleted && reviewed === undefined) return []
   const [own, recorded] = [new Set(reviewed?.keys), new Set(review.recorded[path])]
-  const last = (isManifest ? recordedEntries(preparation, path) : undefined) ?? head.entries
+  const last = record ?? head.entries
   const endsEdit = (key: string): boolean => recorded.has(key) && agree(key, document.entries, head.entries)
   const others = keysEditedSince(preparation, document, last).filter(key => !own.has(key) && !endsEdit(key))
   const rebased = withValuesOf(document.entries, last, others)
@@ -83,7 +93,8 @@ export function limitedMerges(
     const decided = new Set([...(review.sets[path]?.keys ?? []), ...undeclaredKeys(merge)])
     const differing = keysEditedSince(preparation, manifest, declaredSet(preparation, path).entries)
     const kept = [...merge.kept, ...differing.filter(key => !decided.has(key))]
-    return [[path, { ...merge, kept, reverted: merge.reverted.filter(key => decided.has(key)) }] as const]
+    const reverted = merge.reverted.filter(key => decided.has(key))
+    return [[path, { ...merge, kept, reverted, last: recordOrAssumed(preparation, manifest) }] as const]
   })
   return new Map(limited)
 }

@@ -75,7 +75,7 @@ export function reviewOf(preparation: Preparation, apply: ReviewedApply): Review
   ])
   const layers = new Set(delivered.flatMap(({ newLayer }) => newLayer ?? []))
   const recorded = [...(apply.merges ?? [])].map(([path, merge]) => {
-    const manifest = { path, entries: submittedEntries(preparation, merge, after(path)) }
+    const manifest = { path, entries: submittedEntries(merge, after(path)) }
     return [
       path,
       keysEditedSince(preparation, manifest, recordedEntries(preparation, path) ?? manifest.entries),
