@@ -15,7 +15,8 @@ import type { JobRequest, Preparation } from '../../preparation.ts'
 import { groupNamed } from '../../state-queries.ts'
 import { layersBefore } from '../versions/ran-before.ts'
 import { agreeOn, changedParts, hasValue } from './layer-parts.ts'
-import { type LayerMerge, layerEditsOf, layerWriters } from './missing-layers.ts'
+import { layerEditsOf, layerWriters } from './layer-state.ts'
+import type { LayerMerge } from './missing-layers.ts'
 import { isUrgentApply, makesEdits } from './urgent-applies.ts'
 
 /** What a job does to the groups' layers. */

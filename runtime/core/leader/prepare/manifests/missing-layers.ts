@@ -1,5 +1,12 @@
-// A commit can change a group's layers together with values. A merge treats missing layers like one more missing value.
-
+/*
+ * A commit can change a group's layers together with values, so a merge treats missing layers as one more value.
+ *
+ * - Layers are *edited* if an urgent apply changed some of their parts, and *undone* if an undo did.
+ * - They are *held* if the group neither runs nor awaits the declared ones.
+ * - The manifest *repeats* a part if it still has the value that the group lacks.
+ *
+ * `CASES` is the decision table. From its results, `resume-values.ts` decides which repeated layers are delivered.
+ */
 import { groupAddress, jobAddress } from '../../../../../actors/domain/addresses.ts'
 import {
   isSameLayering,
@@ -8,17 +15,41 @@ import {
   pathsFor,
 } from '../../../../../actors/domain/layering.ts'
 import type { GroupContext } from '../../../../../actors/group/context.ts'
-import { isFailure, type JobContext, outcomeIn } from '../../../../../actors/job/context.ts'
-import { findMap } from '../../../../lib/collections/find-map.ts'
 import { groupBy } from '../../../../lib/collections/group-by.ts'
-import { contextAt, contextOf } from '../../../kernel/actor-record.ts'
-import type { ActorIndex, StateView } from '../../../kernel/kernel-state.ts'
+import { contextAt } from '../../../kernel/actor-record.ts'
+import type { StateView } from '../../../kernel/kernel-state.ts'
 import type { GroupDocument, ManifestDocument } from '../../../manifest/manifest-document.ts'
-import { jobsRelayering, mayStillDeliver } from '../../job-scope.ts'
 import { groupNamed } from '../../state-queries.ts'
 import { agreeOn, changedParts, hasValue, withPartsOf } from './layer-parts.ts'
-import { wasStoppedByUser } from './user-rollbacks.ts'
+import { areLayersHeld, hasCommittedIn, layerWriters, runningLayerEdits, undoneBy } from './layer-state.ts'
 import type { Decision, MergedValue } from './resume-values.ts'
+import { wasStoppedByUser } from './user-rollbacks.ts'
+
+/** Within a state, the first row that fits decides. In the examples, a job added the layer /new. */
+const CASES = {
+  /** Each repeated part stays an edit, whatever the manifest does to the others. */
+  edit: { state: 'edited', manifest: 'repeats' },
+
+  /** The manifest agrees with the undo: it has no /new. */
+  'undo-copied': { state: 'undone', manifest: 'adopts' },
+  /** It does not repeat every undone part, or it reorders them: /new is now an override. */
+  'undo-corrected': { state: 'undone', manifest: 'changes' },
+  /** It still has /new. */
+  'undo-repeated': { state: 'undone', manifest: 'repeats' },
+
+  /** The manifests change a value of /new, which would add that layer anyway. */
+  'new-layer-changed': { state: 'held', manifest: 'changes' },
+  /** The manifest has the declared layers, and a user rolled them back. */
+  'rollback-repeated': { state: 'held', manifest: 'repeats' },
+  /** It has the declared layers, and they were rejected. */
+  'rejection-repeated': { state: 'held', manifest: 'repeats' },
+  /** It repeats a user's rollback and adds /other. A group gets all its layers at once, so /new becomes an edit. */
+  'rollback-extended': { state: 'held', manifest: 'repeats' },
+  /** It has any other layers. */
+  'held-corrected': { state: 'held', manifest: 'changes' },
+} as const satisfies Record<string, Pick<MergedValue, 'state' | 'manifest'>>
+
+type Case = keyof typeof CASES
 
 /** What manifests do to the missing layers of their groups. */
 export interface LayerMerge {
@@ -39,132 +70,90 @@ export interface ManifestChanges {
 
 interface MergedLayers extends MergedValue {
   readonly group: string
-  /** The edits for which the manifest repeats the earlier value. */
+  readonly case: Case
+  /** The parts that keep their running value, unless the merge resumes their job. */
   readonly edits: readonly LayerEdit[]
-  readonly isRolledBack?: boolean
 }
 
-const BY_LAYERS: ActorIndex<'job'> = { kind: 'job', keysOf: record => contextOf(record).relayered }
-
-/** Returns the retained jobs that declared a group's layers, oldest first. */
-export function layerWriters(view: StateView, group: string): readonly JobContext[] {
-  return view
-    .listUnder(BY_LAYERS, group)
-    .map(contextOf)
-    .sort((a, b) => a.createdSeq - b.createdSeq)
+/** One group, with the layers that a manifest gives it. */
+interface Subject extends ManifestChanges {
+  readonly view: StateView
+  readonly group: GroupContext
+  readonly manifest: Layered
 }
 
-export function hasCommittedIn({ outcomes }: JobContext, group: string): boolean {
-  return !isFailure(outcomeIn(outcomes, group)?.outcome ?? 'pending')
-}
-
-/** Whether a group neither runs nor awaits its declared layers. */
-export function areLayersHeld(view: StateView, group: GroupContext): boolean {
-  const { name, committed, candidate } = group
-  if ([committed, candidate].some(one => one !== null && isSameLayering(group, one))) return false
-  return !jobsRelayering(view, name).some(job => mayStillDeliver(view, job, name))
-}
-
-/** An undo before fold version 34 recorded no edits, so they follow from the plan of the undone job. */
-export function layerEditsOf(view: StateView, group: GroupContext): readonly LayerEdit[] {
-  if (group.layerEdits !== undefined) return group.layerEdits
-  const { id = '', undoes = '' } = layerWriters(view, group.name).at(-1) ?? {}
-  const job = contextAt(view, jobAddress(undoes))
-  // The undo of an urgent apply returns to the layers of the manifests.
-  const undone = job?.immediate ? undefined : job?.plan?.groups.find(one => one.group === group.name)
-  return changedParts(undone ?? group, group).map(one => ({ ...one, job: id }))
-}
-
-/** Returns the edits that are in effect. A group never runs a rejected one, so a merge need not keep that. */
-function runningLayerEdits(view: StateView, group: GroupContext): readonly LayerEdit[] {
-  const edits = layerEditsOf(view, group)
-  const { committed } = group
-  if (edits.length === 0 || committed === null || !areLayersHeld(view, group)) return edits
-  return edits.filter(one => agreeOn(one, group, committed))
-}
-
-/** Returns the mitigation because of which a group has a layer that its manifest lacks. */
-export function keeperOfLayer(view: StateView, group: GroupContext, path: string): string | undefined {
-  const { name, sets, committed } = group
-  if (sets.includes(path)) return runningLayerEdits(view, group).find(({ part }) => part === path)?.job
-  const last = layerWriters(view, name).at(-1)
-  const isRolledBack = last && areLayersHeld(view, group) && wasStoppedByUser(view, last.id)
-  return isRolledBack && committed?.sets.includes(path) ? committed.job : undefined
-}
-
+/** Returns one value for each job whose edits the group runs, and one for its held layers. */
 export function missingLayersOf(
   view: StateView,
-  document: GroupDocument,
+  manifest: GroupDocument,
   changes: ManifestChanges,
 ): MergedLayers[] {
-  const group = groupNamed(view, document.name)
+  const group = groupNamed(view, manifest.name)
   if (group === undefined) return []
-  const edited = editedLayers(view, group, document, changes)
-  const kept = edited.flatMap(({ manifest, edits }) => (manifest === 'repeats' ? edits : []))
-  return [...edited, ...heldLayers(view, group, withPartsOf(document, group, kept), changes.hasNewValue)]
+  const subject = { ...changes, view, group, manifest }
+  const edited = editedLayers(subject)
+  const kept = edited.flatMap(one => (one.manifest === 'repeats' ? one.edits : []))
+  return [...edited, ...heldLayers({ ...subject, manifest: withPartsOf(manifest, group, kept) })]
 }
 
-function layersOf({ name }: GroupContext): Pick<MergedLayers, 'group' | 'path' | 'key'> {
-  return { group: name, path: groupAddress(name), key: 'the layers' }
+function rowOf({ name }: GroupContext, found: Case): Omit<MergedLayers, 'job' | 'jobs' | 'edits'> {
+  return { ...CASES[found], case: found, group: name, path: groupAddress(name), key: 'the layers' }
 }
 
-function editedLayers(
-  view: StateView,
-  group: GroupContext,
-  manifest: Layered,
-  { changedKeysOf }: ManifestChanges,
-): MergedLayers[] {
+function editedLayers(subject: Subject): MergedLayers[] {
+  const { view, group, manifest } = subject
   const running = runningLayerEdits(view, group)
   const repeated = running.filter(one => hasValue(manifest, one))
   // A group needs a layer, so the manifest wins if it removes the last one that the edits left.
   const kept = pathsFor(withPartsOf(manifest, group, repeated)).length === 0 ? [] : repeated
-  return [...groupBy(running, ({ job }) => job)].map(([job, all]): MergedLayers => {
-    const value = { ...layersOf(group), edits: all.filter(one => kept.includes(one)) }
-    const undone = undoneBy(view, all)
-    if (undone === undefined) return { ...value, state: 'edited', job, jobs: [], manifest: 'repeats' }
-    const isCorrected =
-      value.edits.length < all.length ||
-      isRearranged(view, undone, group, manifest, changedKeysOf(undone).length > 0)
-    const other = isCorrected ? 'changes' : 'repeats'
-    const isAdopted = all.every(one => agreeOn(one, group, manifest))
-    return { ...value, state: 'undone', job: undone, jobs: [undone], manifest: isAdopted ? 'adopts' : other }
+  return [...groupBy(running, ({ job }) => job)].map(([job, parts]) => {
+    const edits = parts.filter(one => kept.includes(one))
+    const undone = undoneBy(view, parts)
+    return undone === undefined
+      ? { ...rowOf(group, 'edit'), job, jobs: [], edits }
+      : { ...rowOf(group, undoneCase(subject, undone, parts, edits)), job: undone, jobs: [undone], edits }
   })
 }
 
-/** Another order corrects an undone job's layers. Beside a corrected key of that job, any other change does too. */
-function isRearranged(
-  view: StateView,
+function undoneCase(
+  { view, group, manifest, changedKeysOf }: Subject,
   undone: string,
-  { name }: GroupContext,
-  manifest: Layered,
-  hasCorrectedKey: boolean,
-): boolean {
-  const planned = contextAt(view, jobAddress(undone))?.plan?.groups.find(({ group }) => group === name)
-  return changedParts(planned ?? manifest, manifest).some(({ part }) => hasCorrectedKey || part === 'order')
+  parts: readonly LayerEdit[],
+  repeated: readonly LayerEdit[],
+): Case {
+  if (parts.every(one => agreeOn(one, group, manifest))) return 'undo-copied'
+  if (repeated.length < parts.length) return 'undo-corrected'
+  const planned = contextAt(view, jobAddress(undone))?.plan?.groups.find(one => one.group === group.name)
+  const others = changedParts(planned ?? manifest, manifest)
+  if (others.some(({ part }) => part === 'order')) return 'undo-corrected'
+  // Beside a corrected key of the undone job, any other change of the layers is part of that correction.
+  return others.length > 0 && changedKeysOf(undone).length > 0 ? 'undo-corrected' : 'undo-repeated'
 }
 
-function heldLayers(
-  view: StateView,
-  group: GroupContext,
-  manifest: Layered,
-  isChanged: (path: string) => boolean,
-): MergedLayers[] {
+function heldLayers(subject: Subject): MergedLayers[] {
+  const { view, group } = subject
   const { name, committed } = group
   const writers = layerWriters(view, name)
   const last = writers.at(-1)
   if (committed === null || last === undefined || !areLayersHeld(view, group)) return []
   const failed = writers.slice(writers.findLastIndex(one => one !== last && hasCommittedIn(one, name)) + 1)
-  const parts = changedParts(group, committed)
-  const isRolledBack = parts.every(one => hasValue(manifest, one)) && wasStoppedByUser(view, last.id)
-  const isDeclared = isSameLayering(group, manifest)
-  // A change of a new layer's values would add that layer anyway.
-  const isCorrected =
-    !(isDeclared || isRolledBack) || group.sets.some(path => !committed.pins[path] && isChanged(path))
-  // A group gets all its declared layers at once. Beside another change, the rollback must become an edit.
+  const found = heldCase(subject, committed, last.id)
   const job = committed.kind === 'rollback' ? committed.job : last.id
-  const edits = isRolledBack && !isDeclared ? parts.map(one => ({ ...one, job })) : []
-  const value = { ...layersOf(group), job: last.id, jobs: failed.map(({ id }) => id), edits, isRolledBack }
-  return [{ ...value, state: 'held', manifest: isCorrected ? 'changes' : 'repeats' }]
+  const edits =
+    found === 'rollback-extended' ? changedParts(group, committed).map(one => ({ ...one, job })) : []
+  return [{ ...rowOf(group, found), job: last.id, jobs: failed.map(({ id }) => id), edits }]
+}
+
+function heldCase(
+  { view, group, manifest, hasNewValue }: Subject,
+  committed: NonNullable<GroupContext['committed']>,
+  writer: string,
+): Case {
+  if (group.sets.some(path => !committed.pins[path] && hasNewValue(path))) return 'new-layer-changed'
+  const repeatsRollback =
+    changedParts(group, committed).every(one => hasValue(manifest, one)) && wasStoppedByUser(view, writer)
+  if (isSameLayering(group, manifest)) return repeatsRollback ? 'rollback-repeated' : 'rejection-repeated'
+  return repeatsRollback ? 'rollback-extended' : 'held-corrected'
 }
 
 /** The revert of undone layers counts as their new writer, so a later commit can declare them again. */
@@ -181,13 +170,8 @@ export function layerMergeOf(
   return {
     resumed: [...new Set(resumed.map(({ group }) => group))],
     kept: new Map([...kept].map(([group, values]) => [group, values.flatMap(({ edits }) => edits)])),
-    rolledBack: others.flatMap(one => (one.isRolledBack && one.edits.length === 0 ? one.group : [])),
+    rolledBack: others.flatMap(one => (one.case === 'rollback-repeated' ? one.group : [])),
   }
-}
-
-/** Returns the undone job whose layers these edits keep out. */
-export function undoneBy(view: StateView, edits: readonly LayerEdit[] = []): string | undefined {
-  return findMap(edits, ({ job }) => contextAt(view, jobAddress(job))?.undoes)
 }
 
 /** Adds the kept edits to the layers of the documents. */

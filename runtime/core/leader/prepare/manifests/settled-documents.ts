@@ -30,7 +30,7 @@ import type { Preparation } from '../../preparation.ts'
 import { declaredDocument, declaredPolicy, groupNamed, groupsLayering } from '../../state-queries.ts'
 import { declaredGroups, documentDigest, isDeclared, sameLabels } from '../versions/documents-to-changes.ts'
 import { policyNamed } from '../versions/policy-named.ts'
-import { layerWriters } from './missing-layers.ts'
+import { layerWriters } from './layer-state.ts'
 
 const DOCUMENTS_PER_SLICE = 500
 

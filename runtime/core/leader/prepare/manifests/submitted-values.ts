@@ -10,7 +10,7 @@ import type { Entries, ManifestDocument } from '../../../manifest/manifest-docum
 import { editTo, versionOfJob, versionsAt } from '../../job-scope.ts'
 import type { Preparation, ValueReading } from '../../preparation.ts'
 import { type Merged, undeclaredKeys } from './merge-edits.ts'
-import { undoneBy } from './missing-layers.ts'
+import { undoneBy } from './layer-state.ts'
 
 /** The stored form of one manifest. */
 export type SubmittedSet = {
