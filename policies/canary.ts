@@ -1,3 +1,4 @@
+import { RECOMMENDED_POLICY } from '../actors/domain/policy-presets.ts'
 import { MAX_RESTARTS_DEFAULT, maxRestarts } from './kit/bake-options.ts'
 import { CHECK_DEFAULTS, checkOptions } from './kit/check-options.ts'
 import {
@@ -12,6 +13,8 @@ import {
   then,
   timeout,
 } from './kit/option-schemas.ts'
+import { REQUEST_DEFAULTS, requestOptions } from './kit/request-options.ts'
+import { confirmingStates, guarding, watchesRequests } from './kit/request-states.ts'
 import {
   ABORT,
   allOf,
@@ -27,15 +30,19 @@ import {
 import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
 
 /**
- * Rolls out to a few canary nodes and checks their metrics, against fixed limits or against control nodes. Another
- * policy then handles the remaining nodes.
+ * Rolls out to a few canary nodes, and judges their requests and metrics, against fixed limits or against control
+ * nodes. Another policy then handles the remaining nodes.
  */
 export const canary: PolicyDefinition = {
   name: 'canary',
-  version: 4,
-  agreedAs: { version: 2, defaults: { onTimeout: 'rollback' }, without: ['maxRestarts'] },
+  version: 5,
+  agreedAs: {
+    version: 2,
+    defaults: { onTimeout: 'rollback' },
+    without: ['maxRestarts', ...Object.keys(REQUEST_DEFAULTS)],
+  },
   summary:
-    'rolls out to a few canary nodes, checks their metrics, and continues with another policy if they pass',
+    'rolls out to a few canary nodes, checks their requests and metrics, and continues with another policy if they pass',
   options: {
     type: 'object',
     additionalProperties: false,
@@ -50,6 +57,7 @@ export const canary: PolicyDefinition = {
       },
       bake: { ...duration, description: 'how long each process must stay up on the candidate' },
       maxRestarts,
+      ...requestOptions,
       ...checkOptions,
       failureBudget: { ...budget, description: 'the number or percentage of canary nodes that may fail' },
       progressTimeout: {
@@ -67,11 +75,12 @@ export const canary: PolicyDefinition = {
     control: '5%',
     bake: '15m',
     maxRestarts: MAX_RESTARTS_DEFAULT,
+    ...REQUEST_DEFAULTS,
     ...CHECK_DEFAULTS,
     failureBudget: 0,
     progressTimeout: '15m',
     onTimeout: ON_TIMEOUT,
-    then: 'eventual',
+    then: RECOMMENDED_POLICY,
     ...PROCESS_TIMEOUTS,
   },
   machine: {
@@ -89,7 +98,11 @@ export const canary: PolicyDefinition = {
       },
       applying: {
         description: 'the canary nodes are applying the candidate',
-        always: [tooManyFailed, { guard: 'offered-applied', target: 'baking' }],
+        always: [
+          tooManyFailed,
+          { guard: allOf('offered-applied', watchesRequests), target: 'guarding' },
+          { guard: 'offered-applied', target: 'baking' },
+        ],
         on: { FACTS: { actions: 'observe' }, PAUSE, ABORT },
         after: { progressTimeout },
       },
@@ -110,11 +123,15 @@ export const canary: PolicyDefinition = {
           checking: { entry: 'check' },
         },
       },
-      rebaking: rebaking('judging', 'passed'),
+      guarding: guarding('passed'),
+      rebaking: rebaking('up', 'passed'),
+      ...confirmingStates('judging', 'passed'),
       judging: {
         description: 'evaluating the checks of the canary nodes',
         entry: 'check',
         always: [
+          // The requests may have become suspect while the checks ran.
+          { guard: allOf(verdictIs('passed'), 'requests-suspect'), target: 'confirming' },
           tooManyFailed,
           checkFailed,
           {

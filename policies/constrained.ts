@@ -1,3 +1,4 @@
+import { RECOMMENDED_POLICY } from '../actors/domain/policy-presets.ts'
 import { calendarProblems, freezes, windows } from './kit/calendar-options.ts'
 import { duration, then } from './kit/option-schemas.ts'
 import { ABORT, PAUSE } from './kit/shared-transitions.ts'
@@ -32,7 +33,7 @@ export const constrained: PolicyDefinition = {
     },
   },
   check: calendarProblems,
-  defaults: { windows: [], freezes: [], then: 'eventual' },
+  defaults: { windows: [], freezes: [], then: RECOMMENDED_POLICY },
   machine: {
     initial: 'asking',
     states: {

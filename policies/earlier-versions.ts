@@ -2,6 +2,7 @@ import type { StateConfig } from '../actors/domain/statechart.ts'
 import { canary } from './canary.ts'
 import { eventual } from './eventual.ts'
 import { gradual } from './gradual.ts'
+import { judgingRequests } from './kit/request-states.ts'
 import {
   ABORT,
   checkFailed,
@@ -9,6 +10,7 @@ import {
   rollBackIfInconclusive,
   PAUSE,
   type progressTimeout,
+  rebaking,
   timeoutWithoutHangs,
   tooManyFailed,
   verdictIs,
@@ -54,8 +56,19 @@ const undecided = [
   { guard: verdictIs('unknown'), target: 'undecided' },
 ]
 
+/** This version judges no requests. */
+const canary4 = withStates(canary, 4, {
+  applying: { always: [tooManyFailed, { guard: 'offered-applied', target: 'baking' }] },
+  guarding: null,
+  rebaking: rebaking('judging', 'passed'),
+  up: null,
+  confirming: null,
+  overtime: null,
+  judging: withoutFirstTransition('judging', canary),
+})
+
 /** In this version, the bake ends on a timer, regardless of process health. */
-const canary3 = withStates(withTimeout(canary, 3, timeoutWithoutHangs), 3, {
+const canary3 = withStates(withTimeout(canary4, 3, timeoutWithoutHangs), 3, {
   baking: { after: { bake: 'judging' } },
   rebaking: null,
   judging: {
@@ -65,8 +78,13 @@ const canary3 = withStates(withTimeout(canary, 3, timeoutWithoutHangs), 3, {
 
 const applied = { guard: 'offered-applied', target: 'applied' } as const
 
+/** While this version watches requests, a freeze suspends its checks. */
+const gradual7 = withStates(gradual, 7, {
+  guarding: { states: judgingRequests([], {}).states ?? {} },
+})
+
 /** This version pauses for unclear requests only at its timeout, and ignores a suspicion from a wait. */
-const gradual6 = withStates(gradual, 6, {
+const gradual6 = withStates(gradual7, 6, {
   confirming: withoutFirstTransition('confirming'),
   due: withoutFirstTransition('due'),
 })
@@ -78,8 +96,8 @@ const gradual5 = withStates(gradual6, 5, {
   promoting: withoutFirstTransition('promoting'),
 })
 
-function withoutFirstTransition(state: string): State {
-  const always = gradual.machine.states?.[state]?.always
+function withoutFirstTransition(state: string, policy = gradual): State {
+  const always = policy.machine.states?.[state]?.always
   return Array.isArray(always) ? { always: always.slice(1) } : {}
 }
 
@@ -191,6 +209,7 @@ export const earlierPolicies: readonly PolicyDefinition[] = [
   canary1,
   canary2,
   canary3,
+  canary4,
   withTimeout(eventual, 1, earlierProgressTimeout),
   withTimeout(eventual, 2, timeoutWithoutHangs),
   withTimeout(gradual2, 1, earlierProgressTimeout),
@@ -199,4 +218,5 @@ export const earlierPolicies: readonly PolicyDefinition[] = [
   gradual4,
   gradual5,
   gradual6,
+  gradual7,
 ]

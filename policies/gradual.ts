@@ -13,7 +13,8 @@ import {
   WAVE_SIZE_FORMS,
   timeout,
 } from './kit/option-schemas.ts'
-import { judgingRequests, pauseAsUnclear } from './kit/request-states.ts'
+import { REQUEST_DEFAULTS, requestOptions } from './kit/request-options.ts'
+import { confirmingStates, guarding, watchesRequests } from './kit/request-states.ts'
 import {
   ABORT,
   allOf,
@@ -40,11 +41,7 @@ const LATER_DEFAULTS = {
   ...CHECK_DEFAULTS,
   silenceTimeout: NO_SILENCE,
   maxRestarts: MAX_RESTARTS_DEFAULT,
-  watchRequests: false,
-  onRefusals: 'warn' as const,
-  onBrokenRoute: 'warn' as const,
-  onSlow: 'warn' as const,
-  onStoppedWork: 'warn' as const,
+  ...REQUEST_DEFAULTS,
   skipEmptyWaves: false,
 }
 const observes = { actions: 'observe' } as const
@@ -58,15 +55,13 @@ const skipIfEmpty = [
   { guard: 'empty-wave', target: 'offering' },
 ] as const
 
-const watchesRequests = optionIs('watchRequests', true)
-
 /**
  * Rolls out in waves. Each wave must apply the candidate and stay up for the bake before the next one starts. An
- * exceeded failure budget or a failed check rolls the candidate back everywhere.
+ * exceeded failure budget, harmed requests or a failed check rolls the candidate back everywhere.
  */
 export const gradual: PolicyDefinition = {
   name: 'gradual',
-  version: 7,
+  version: 8,
   agreedAs: { version: 1, defaults: { onTimeout: 'rollback' }, without: Object.keys(LATER_DEFAULTS) },
   summary: 'rolls out in waves, and commits when the last wave has stayed up for its bake time',
   options: {
@@ -79,31 +74,7 @@ export const gradual: PolicyDefinition = {
       },
       bake: { ...duration, description: 'how long each process must stay up before the next wave starts' },
       maxRestarts,
-      watchRequests: {
-        type: 'boolean',
-        description:
-          'whether processes count their requests, and a wave in which more of them fail rolls back',
-      },
-      onRefusals: {
-        enum: ['warn', 'rollback'],
-        description:
-          'what happens if refusals, such as status 401, halve the share of successes. It needs `watchRequests`',
-      },
-      onBrokenRoute: {
-        enum: ['warn', 'rollback'],
-        description:
-          'what happens if a route that worked before the change has kept failing since. It needs `watchRequests`',
-      },
-      onSlow: {
-        enum: ['warn', 'rollback'],
-        description:
-          'what happens if clearly more answers are slow for three minutes. It needs `watchRequests`',
-      },
-      onStoppedWork: {
-        enum: ['warn', 'rollback'],
-        description:
-          'what happens if work that a program names has stopped only with the change. It needs `watchRequests`',
-      },
+      ...requestOptions,
       skipEmptyWaves: { type: 'boolean', description: 'whether a wave that adds no node is skipped' },
       ...checkOptions,
       failureBudget: { ...budget, description: 'the number or percentage of updated nodes that may fail' },
@@ -205,26 +176,9 @@ export const gradual: PolicyDefinition = {
           checking: { entry: 'check-wave' },
         },
       },
-      guarding: {
-        ...judgingRequests(PROMOTE, {}),
-        description: 'this wave is baking, and is judged by any requests that its processes count',
-        after: { bake: 'rebaking' },
-      },
+      guarding: guarding(PROMOTE),
       rebaking: rebaking('up', PROMOTE),
-      up: { always: [{ guard: watchesRequests, target: 'confirming' }, { target: 'baked' }] },
-      confirming: {
-        ...judgingRequests(PROMOTE, { passed: { target: 'baked' } }, [
-          { guard: 'requests-unclear', ...pauseAsUnclear },
-        ]),
-        description: 'the bake continues until the requests of this wave show that it is no worse',
-        after: { progressTimeout: 'overtime' },
-      },
-      // A rollback needs up to a minute of evidence, which a short timeout must not prevent.
-      overtime: {
-        ...judgingRequests(PROMOTE, { passed: { target: 'baked' }, unknown: pauseAsUnclear }),
-        description: 'more requests of this wave are failing, and it rolls back if that continues',
-        after: { '70s': pauseAsUnclear },
-      },
+      ...confirmingStates('baked', PROMOTE),
       baked: { always: [{ guard: optionGiven('checks'), target: 'judging' }, { target: 'passed' }] },
       judging: {
         description: 'evaluating the checks of this wave',

@@ -3,6 +3,7 @@ import type { CborValue } from '../actors/domain/canonical/cbor-value.ts'
 import { digestOf } from '../actors/domain/canonical/digest.ts'
 import { KonorError } from '../actors/domain/errors/konor-error.ts'
 import type { ResolvedPolicy } from '../actors/domain/group-plan.ts'
+import { isPreset } from '../actors/domain/policy-presets.ts'
 import { builtInPolicies } from './built-in.ts'
 import { bakeDefaultsOf } from './kit/bake-options.ts'
 import { type PolicyMachine, customStatechartName } from './kit/policy-statechart.ts'
@@ -23,6 +24,9 @@ export type PolicyLookup = (name: string) => DeclaredPolicy | ResolvedPolicy | u
 /** Maximum number of chained policies in one rollout. */
 export const POLICY_CHAIN_MAX = 8
 
+/** The policy that digests use for a default `then`, so that approvals stay valid. See `agreedAs`. */
+const AGREED_THEN = 'eventual'
+
 /**
  * Resolves a policy for a rollout: applies defaults, resolves `then`, and computes a digest of the statechart and
  * options. Returns undefined if `uses` names no built-in policy. The options were validated at declaration. Throws
@@ -42,12 +46,24 @@ export function resolvePolicy(
     ...(machine === undefined ? builtIn?.defaults : bakeDefaultsOf(machine)),
     ...declared.with,
   }
-  const next = options['then']
-  const then = next === undefined ? undefined : resolveNext(declared, next, named, [...before, name])
+  const next = declared.with['then']
+  const then =
+    next === undefined
+      ? resolveDefaultNext(options['then'])
+      : resolveNext(declared, next, named, [...before, name])
   const agreed =
     machine === undefined ? digestInputOf(builtIn ?? missing(name), declared.with) : { chart, options }
   const digest = digestOf({ ...agreed, ...(then === undefined ? {} : { then: then.digest }) })
   return { name, chart, options, digest, ...(then === undefined ? {} : { then }) }
+}
+
+/**
+ * For a run that has no requests: a scenario or an offer upgrade. Turns off `watchRequests`, unless the policy sets it
+ * or uses a preset.
+ */
+export function withoutDefaultWatch(declared: DeclaredPolicy): DeclaredPolicy {
+  const isDefault = !isPreset(declared.uses) && builtInPolicies.get(declared.uses)?.defaults.watchRequests
+  return isDefault ? { ...declared, with: { watchRequests: false, ...declared.with } } : declared
 }
 
 /** Returns a policy and those that follow it through `then`. */
@@ -55,12 +71,24 @@ export function chainOf(policy: ResolvedPolicy): readonly ResolvedPolicy[] {
   return policy.then === undefined ? [policy] : [policy, ...chainOf(policy.then)]
 }
 
+/** A default `then` means the built-in policy, even if a Policy has its name. */
+function resolveDefaultNext(next: PolicyOptions['then']): ResolvedPolicy | undefined {
+  if (typeof next !== 'string') return undefined
+  const [resolved, agreed] = [next, AGREED_THEN].map(name => resolvePolicy({ name, uses: name, with: {} }))
+  return resolved && agreed && { ...resolved, digest: agreed.digest }
+}
+
 function digestInputOf(policy: PolicyDefinition, given: DeclaredPolicy['with']) {
   const { name, defaults, agreedAs } = policy
   const known = Object.entries(defaults).filter(([option]) => agreedAs?.without?.includes(option) !== true)
   return {
     chart: statechartNameOf({ name, version: (agreedAs ?? policy).version }),
-    options: { ...Object.fromEntries(known), ...agreedAs?.defaults, ...given },
+    options: {
+      ...Object.fromEntries(known),
+      ...(defaults.then !== undefined && { then: AGREED_THEN }),
+      ...agreedAs?.defaults,
+      ...given,
+    },
   }
 }
 

@@ -12,32 +12,32 @@ const BUILT_IN: readonly (readonly [string, object, string])[] = [
   ['eventual', {}, 'all nodes, commit on a quorum'],
   ['strong', {}, 'stage on all nodes, commit, activate'],
   ['constrained', {}, 'wait for a window'],
-  ['canary', { checks: ['errors'] }, '5% of nodes, bake 15m, run checks'],
+  ['canary', { checks: ['errors'] }, '5% of nodes, bake 15m and watch requests, run checks'],
   ['guarded', { waves: ['100%'], bake: '1m' }, 'all nodes, bake 1m and watch requests, commit'],
   [
     'gradual',
-    { waves: [1, 2, '100%'], promote: 'once' },
+    { waves: [1, 2, '100%'], promote: 'once', watchRequests: false },
     '1 node, bake 5m, promote, 2 nodes, bake 5m, all nodes, bake 5m, commit',
   ],
   [
     'gradual',
-    { waves: [1, '100%'], checks: ['errors'], windows: [{}] },
+    { waves: [1, '100%'], checks: ['errors'], windows: [{}], watchRequests: false },
     '1 node, bake 5m, run checks, wait for a window, all nodes, bake 5m, run checks, commit',
   ],
   [
     'gradual',
-    { waves: [{ each: 'zone' }], promote: 'manual' },
+    { waves: [{ each: 'zone' }], promote: 'manual', watchRequests: false },
     'one zone at a time, bake 5m each time, promote each time, the rest, commit',
   ],
   [
     'gradual',
     { waves: [{ step: 2 }], promote: 'once' },
-    '2 nodes at a time, bake 5m each time, promote, commit',
+    '2 nodes at a time, bake 5m and watch requests each time, promote, commit',
   ],
   [
     'gradual',
     { waves: [{ where: { role: 'replica' }, count: 1 }] },
-    '1 node with role=replica, bake 5m, the rest, commit',
+    '1 node with role=replica, bake 5m and watch requests, the rest, commit',
   ],
 ]
 

@@ -89,7 +89,11 @@ testInBrowser(
     t.timeout(5 * 60_000)
     const { author, apply } = await startServices(t)
     await apply(
-      manifest('Policy', { name: 'careful' }, { uses: 'gradual', with: { waves: [1, '100%'], bake: '1h' } }),
+      manifest(
+        'Policy',
+        { name: 'careful' },
+        { uses: 'gradual', with: { waves: [1, '100%'], bake: '1h', watchRequests: false } },
+      ),
     )
     const { id } = await author.request<JobView>('PUT', 'config/checkout/prod/pool', { value: 80 })
     const revision = await pollUntil(

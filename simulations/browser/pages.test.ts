@@ -172,7 +172,7 @@ const stylesDiagrams: Scenario = async (t, { ben, person, page }) => {
   await person.goTo('/policies/gradual')
   await assertArrow('path:not(.usual)', 'head-quiet')
   await assertArrow('path.usual', 'head-usual')
-  await page.getByRole('img', { name: 'state baking', exact: true }).focus()
+  await page.getByRole('img', { name: 'state rebaking', exact: true }).focus()
   await assertArrow('path.raised', 'head-raised')
 
   const group = 'Group drawn { sets: [/drawn], policy: eventual }'

@@ -78,7 +78,10 @@ testInBrowser('the overview leads to the findings of a group, which stay current
   t.is(await risk.count(), 0)
 
   // No event reports that a process has stopped.
-  await apply('Group shop { sets: [/shop], policy: gradual, acceptRisks: [one-node, requests-ignored] }')
+  await apply(
+    'Policy unwatched { uses: gradual, with: { watchRequests: false } }',
+    'Group shop { sets: [/shop], policy: unwatched, acceptRisks: [one-node, requests-ignored] }',
+  )
   await person.goTo('/groups/shop')
   await waitForFindings(page, ['warn unlisted-process', 'note requests-ignored', 'note one-node'])
   await app.close()
@@ -147,7 +150,10 @@ testInBrowser('each preview shows a fail once, in place of its warning', async (
 
 for (const [subject, policy] of [
   ['a wave without requests', '{ uses: guarded, with: { waves: [1], bake: 1s } }'],
-  ['a canary without checks', '{ uses: canary, with: { cohort: 1, bake: 1s } }'],
+  [
+    'a canary without checks',
+    '{ uses: canary, with: { cohort: 1, bake: 1s, watchRequests: false, then: eventual } }',
+  ],
 ] as const)
   testInBrowser(`${subject} does not report that checks passed`, async (t, chromium) => {
     const { apply, person, page } = await startShop(t, chromium, policy)

@@ -33,18 +33,23 @@ export interface Step {
   readonly skipsRest?: boolean
 }
 
-const GUARDED_DEFAULTS = { watchRequests: true, onTimeout: 'rollback', skipEmptyWaves: true } as const
-/** How each preset differs from `gradual`, as the guide to policies states it. */
-const PRESET_DEFAULTS: Partial<Record<PolicyPlan['uses'], PolicyPlan['with']>> = {
+const REQUEST_DEFAULTS = {
+  watchRequests: true,
+  onRefusals: 'rollback',
+  onBrokenRoute: 'rollback',
+  onSlow: 'rollback',
+  onStoppedWork: 'rollback',
+} as const
+const GUARDED_DEFAULTS = { ...REQUEST_DEFAULTS, onTimeout: 'rollback', skipEmptyWaves: true } as const
+/** The defaults that differ between policies, as the guide to policies states them. */
+const POLICY_DEFAULTS: Partial<Record<PolicyPlan['uses'], PolicyPlan['with']>> = {
+  canary: REQUEST_DEFAULTS,
+  gradual: REQUEST_DEFAULTS,
   guarded: GUARDED_DEFAULTS,
   'guarded-strict': {
     ...GUARDED_DEFAULTS,
     waves: [1, { perLabel: 'zone', count: 1 }, '25%', '50%', '75%', '100%'],
     failureBudget: '5%',
-    onRefusals: 'rollback',
-    onBrokenRoute: 'rollback',
-    onSlow: 'rollback',
-    onStoppedWork: 'rollback',
   },
 }
 const DECISIONS = ['rollout.wave', 'rollout.handed-over', 'group.committed', 'rollout.undone']
@@ -277,7 +282,7 @@ export class RolloutHistory extends ChangeHistory {
     const { revision } = start
     const chain = policyChain(group.policy).map(one => ({
       ...one,
-      with: { ...PRESET_DEFAULTS[one.uses], ...one.with },
+      with: { ...POLICY_DEFAULTS[one.uses], ...one.with },
     }))
     const steps: Step[] = []
     let open = { from: start, policy: chain.shift() ?? group.policy, wave: 0, pauses: [] as JournalEvent[] }
@@ -315,7 +320,7 @@ export class RolloutHistory extends ChangeHistory {
 
 /** Whether a policy runs the statechart of `gradual`. */
 export function isGradual({ uses }: PolicyPlan): boolean {
-  return uses === 'gradual' || uses in PRESET_DEFAULTS
+  return uses !== 'canary' && uses in POLICY_DEFAULTS
 }
 
 export function hasWaves(policy: PolicyPlan): boolean {

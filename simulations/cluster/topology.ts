@@ -57,7 +57,8 @@ export const CLOSED_CALENDARS: readonly PolicyPlan['with'][] = [
 
 /** Returns a policy and those that follow it through `then`. */
 export function policyChain(policy: PolicyPlan): PolicyPlan[] {
-  const next = policy.with.then
+  const handsOver = policy.uses === 'canary' || policy.uses === 'constrained'
+  const next = policy.with.then ?? (handsOver ? 'guarded-strict' : undefined)
   if (next === undefined) return [policy]
   // `then` can be a name, or a policy without options.
   const described = typeof next === 'string' ? { uses: next } : next

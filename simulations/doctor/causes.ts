@@ -69,8 +69,8 @@ export const CAUSES: Readonly<Record<FailCode, readonly Cause[]>> = {
   ],
   'requests-ignored': [
     {
-      title: 'gradual',
-      setup: { policy: { uses: 'gradual', with: { bake: '30s' } }, nodes: TWO },
+      title: 'gradual without watchRequests',
+      setup: { policy: { uses: 'gradual', with: { bake: '30s', watchRequests: false } }, nodes: TWO },
       wrong: 'failing',
     },
     {
@@ -84,7 +84,11 @@ export const CAUSES: Readonly<Record<FailCode, readonly Cause[]>> = {
     {
       title: 'a canary leaves no node to a repeating wave',
       setup: {
-        policy: before('canary', { cohort: '100%', bake: '30s' }, guarded({ waves: [{ step: 1 }] })),
+        policy: before(
+          'canary',
+          { cohort: '100%', bake: '30s', watchRequests: false },
+          guarded({ waves: [{ step: 1 }] }),
+        ),
         nodes: TWO,
       },
       wrong: 'failing',

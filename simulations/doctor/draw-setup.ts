@@ -68,11 +68,11 @@ function drawChain(random: SeededRandom, linksLeft: number): PolicyPlan {
     return plan('constrained', { maxNodes: random.pick([2, 4, 6, 8, 20]), then: then() })
   if (random.fraction() < 0.04) return plan(random.pick(['strong', 'eventual']), {})
   const uses = random.pick(['guarded', 'guarded', 'guarded-strict', 'gradual'] as const)
-  const isFlipped = random.fraction() < (uses === 'gradual' ? 0.8 : 0.03)
+  const isUnwatched = random.fraction() < (uses === 'gradual' ? 0.2 : 0.03)
   return plan(uses, {
     waves: sometimes(random, 0.75, () => random.pick(WAVES)),
     ...drawBake(random),
-    watchRequests: isFlipped ? uses === 'gradual' : undefined,
+    watchRequests: isUnwatched ? false : undefined,
     skipEmptyWaves: sometimes(random, 0.3, () => random.pick([true, false])),
   })
 }

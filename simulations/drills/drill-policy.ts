@@ -11,16 +11,28 @@ export interface DrillPolicyOptions {
   readonly onTimeout?: 'pause' | 'rollback'
 }
 
+/** A drill starts from these, and turns on the rollback that it tests. */
+export const ONLY_WARNINGS = {
+  onRefusals: 'warn',
+  onBrokenRoute: 'warn',
+  onSlow: 'warn',
+  onStoppedWork: 'warn',
+} as const
+
 /** Longer than any disturbance, and than the time for which central waits for a node that is gone. */
 const progressTimeout = '90s'
 
-/** Returns a policy with these waves. A canary has only the first, and then updates all nodes at once. */
+/**
+ * Returns a policy with these waves. A canary has only the first, and then updates all nodes at once.
+ * Only `guarded` watches requests, so that the drills also cover a bake without them.
+ */
 export function drillPolicy(
   uses: (typeof DRILL_POLICIES)[number] | 'guarded',
   options: DrillPolicyOptions,
 ): PolicyPlan {
   const { waves, ...common } = { ...options, progressTimeout }
-  if (uses === 'gradual' || uses === 'guarded') return { uses, with: { ...common, waves } }
+  if (uses === 'guarded') return { uses, with: { ...common, waves } }
+  if (uses === 'gradual') return { uses, with: { ...common, waves, watchRequests: false } }
   if (uses === 'custom') return { uses, with: { ...common, waves }, machine: customMachine(waves, false) }
   if (uses === 'timed')
     return {
@@ -29,7 +41,7 @@ export function drillPolicy(
       machine: customMachine(waves, true),
     }
   const then = { uses: 'eventual', with: { progressTimeout } }
-  return { uses, with: { ...common, cohort: waves[0] ?? 1, then } }
+  return { uses, with: { ...common, cohort: waves[0] ?? 1, watchRequests: false, then } }
 }
 
 /** Returns a statechart as a user would write it, with no rule for lost nodes. */

@@ -4,6 +4,7 @@ import { Cluster } from '../cluster/cluster.ts'
 import type { GroupPlan } from '../cluster/topology.ts'
 import { World } from '../world/world.ts'
 import { IncidentStage, PATH } from './incidents/incident-stage.ts'
+import { ONLY_WARNINGS } from './drill-policy.ts'
 
 interface Setup extends PolicyOptions {
   /** Adds production as a downstream group. */
@@ -20,7 +21,7 @@ export function scenario(
 ) {
   test.serial(title, async t => {
     const world = new World(title, { eventsPerSecondMax: 10_000 })
-    const policy = { uses: 'guarded', with: options } as const
+    const policy = { uses: 'guarded', with: { ...ONLY_WARNINGS, ...options } } as const
     const group: GroupPlan = { name: 'shop', sets: [PATH], policy, ...(listed && { processes: listed }) }
     const next = soak === undefined ? [] : [{ ...group, name: 'next', after: { groups: ['shop'], soak } }]
     const processes = [{ name: 'app', group: 'shop', requestsPerSecond: 10, routeEveryS: 6 }]

@@ -32,7 +32,9 @@ async function clusterWith(
   t: Parameters<typeof CrashCluster.start>[0],
   options: object,
 ): Promise<CrashCluster> {
-  const groups = [{ name: 'web', uses: 'gradual', with: { waves: ['100%'], ...options } }]
+  const groups = [
+    { name: 'web', uses: 'gradual', with: { waves: ['100%'], watchRequests: false, ...options } },
+  ]
   const cluster = await CrashCluster.start(t, { groups, nodes: 1, processesPerNode: 0 })
   await cluster.converged()
   return cluster

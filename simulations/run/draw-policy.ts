@@ -106,9 +106,19 @@ function drawUnconstrained(random: SeededRandom, uses: PolicyChoice, has: HasFea
     with: {
       ...baked,
       cohort: random.pick(COHORTS),
+      ...someOf(random.fork('requests'), { watchRequests: [true, false] }),
+      ...drawSymptomActions(random),
       ...someOf(random, { control: [1, '40%', ...BY_LABEL] }),
       then,
     },
+  }
+}
+
+function drawSymptomActions(random: SeededRandom): Options {
+  return {
+    ...someOf(random.fork('refusals'), { onRefusals: ['warn', 'rollback'] }),
+    ...someOf(random.fork('routes'), { onBrokenRoute: ['warn', 'rollback'] }),
+    ...someOf(random.fork('symptoms'), { onSlow: ['warn', 'rollback'], onStoppedWork: ['warn', 'rollback'] }),
   }
 }
 
@@ -130,9 +140,7 @@ function drawPacing(random: SeededRandom, has: HasFeature): Options {
       skipEmptyWaves: [true, false],
       promote: has('promotion') ? ['manual', 'manual', 'once', 'once'] : ['automatic'],
     }),
-    ...someOf(random.fork('refusals'), { onRefusals: ['warn', 'rollback'] }),
-    ...someOf(random.fork('routes'), { onBrokenRoute: ['warn', 'rollback'] }),
-    ...someOf(random.fork('symptoms'), { onSlow: ['warn', 'rollback'], onStoppedWork: ['warn', 'rollback'] }),
+    ...drawSymptomActions(random),
     ...(has('windows') && random.pick([{}, ...CLOSED_CALENDARS])),
   }
 }

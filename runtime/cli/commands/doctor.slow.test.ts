@@ -117,11 +117,11 @@ test('a diff names each failure once, as the files declare the group, and keeps 
     const { protection = [] } = JSON.parse(out) as DiffView
     return protection.map(({ code, groups }) => `${code} ${groups.join()}`)
   }
-  t.deepEqual(await failures(change, 'Group new@/shop { sets: [/shop/base], policy: gradual }'), [
-    'requests-ignored new,shop',
-    'no-waves shop',
-    'no-process shop',
-  ])
+  const unwatched = 'Policy unwatched@/shop { uses: gradual, with: { watchRequests: false } }'
+  t.deepEqual(
+    await failures(change, unwatched, 'Group new@/shop { sets: [/shop/base], policy: unwatched }'),
+    ['requests-ignored new,shop', 'no-waves shop', 'no-process shop'],
+  )
   t.deepEqual(await failures(shop('policy: guarded-strict')), ['no-process shop'])
   t.deepEqual(await failures(shop('policy: guarded-strict, acceptRisks: [no-process]')), [])
   t.deepEqual(await failures(shop('policy: eventual')), [])

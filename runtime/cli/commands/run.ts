@@ -184,12 +184,12 @@ function declareRequestOptions(subcommand: CliCommand): CliCommand {
     )
     .option(
       '--scrape <url>',
-      "localhost URL of the program's Prometheus metrics; a guarded policy judges changes by its failed requests",
+      "localhost URL of the program's Prometheus metrics; a policy with a bake judges changes by its failed requests",
     )
     .option('--scrape-metric <name>', 'request counter with a status label, if --scrape does not know it')
     .option(
       '--access-log <file>',
-      "the program's request log; a guarded policy judges changes by its failed requests (default: -, the command's output, unless that is a terminal)",
+      "the program's request log; a policy with a bake judges changes by its failed requests (default: -, the command's output, unless that is a terminal)",
     )
     .option('--no-access-log', "do not count the requests in the command's output")
     .option(

@@ -17,7 +17,7 @@ export const GROUP_CODES = {
     note: 'It is shorter than the three minutes in which slow answers and stopped work show.',
   },
   'requests-ignored': {
-    fail: 'The policy lacks `watchRequests`, or its waves leave all nodes that count requests to the unbaked rest.',
+    fail: 'The policy has no bake or sets `watchRequests: false`, or its waves leave all nodes that count requests to the unbaked rest.',
   },
   'large-budget': { warn: '`failureBudget` is above 50%.' },
   'max-nodes': {

@@ -77,9 +77,11 @@ test('policy options determine the happy path', t => {
     buildLayoutGraph(machine, { options: { ...defaults, ...more } }).children?.flatMap(({ id, isMainPath }) =>
       isMainPath ? [id] : [],
     )
-  t.deepEqual([usual({})?.includes('baking'), usual({})?.includes('judging')], [true, false])
+  t.deepEqual([usual({})?.includes('guarding'), usual({})?.includes('judging')], [true, false])
   t.true(disabledStates(machine, defaults ?? {}).includes('watching.resting'))
-  t.false(disabledStates(machine, { ...defaults, checks: [{}] }).includes('watching.resting'))
+  t.false(
+    disabledStates(machine, { ...defaults, watchRequests: false, checks: [{}] }).includes('watching.resting'),
+  )
   t.true(usual({ checks: [{ metric: 'errors' }] })?.includes('judging'))
 })
 

@@ -207,10 +207,10 @@ test('reports all problems of all files at once, each with its location', t => {
 test('reports unknown and missing fields with a hint', t => {
   t.deepEqual(
     problemsOf(
-      'apiVersion: konorkestra/v1\nkind: Group\nmetadata: { name: a }\nspec:\n  sets: [/a]\n  polcy: strong',
+      'apiVersion: konorkestra/v1\nkind: Group\nmetadata: { name: a }\nspec:\n  merge: deep\n  polcy: strong',
     ),
     [
-      '4 /spec expected the field "policy": a name such as guarded-strict',
+      '4 /spec expected the field "sets"',
       '6 /spec/polcy unknown field; expected one of sets, policy, merge, overrides, absentAfter, nodes, nodesOf, after, processes, acceptRisks (did you mean "policy"?)',
     ],
   )

@@ -2,7 +2,6 @@ import { type ErrorObject } from 'ajv'
 import type { Schema } from './json-schema.ts'
 import { didYouMean } from './nearest-name.ts'
 import type { Problem } from './problems.ts'
-import { policyNameSchema } from './schemas.ts'
 import { pointerOf } from './json-pointer.ts'
 
 /** Converts schema validation errors into readable problems, one per mistake. */
@@ -62,13 +61,8 @@ function problemOf(error: ErrorObject): Problem {
       const known = Object.keys((error.parentSchema?.['properties'] as object | undefined) ?? {})
       return { pointer: at + pointerOf([field]), message: unknownFieldText(field, known) }
     }
-    case 'required': {
-      const field = String(params['missingProperty'])
-      // The web UI parses this message for the fields of a user's schema, so those get no example.
-      const isPolicy = Object(error.parentSchema?.['properties'])[field] === policyNameSchema
-      const example = isPolicy ? `: ${exampleOf(policyNameSchema)}` : ''
-      return { pointer: at, message: `expected the field "${field}"${example}` }
-    }
+    case 'required':
+      return { pointer: at, message: `expected the field "${String(params['missingProperty'])}"` }
     case 'type':
       return { pointer: at, message: `expected ${withArticle(String(params['type']))}` }
     case 'const':

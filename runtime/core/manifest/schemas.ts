@@ -1,4 +1,3 @@
-import { RECOMMENDED_POLICY } from '../../../actors/domain/policy-presets.ts'
 import { BOUND_LABELS_MAX } from '../../../actors/domain/node-labels.ts'
 import { NAME_LENGTH_MAX, PATH_LENGTH_MAX } from '../../../actors/domain/names.ts'
 import type { DocumentKind } from './document-kind.ts'
@@ -17,9 +16,6 @@ export const nameSchema = {
   pattern: `^${SEGMENT}$`,
   description: 'Lower-case letters, digits, `-`, `.` and `_`. Starts and ends with a letter or digit.',
 } as const
-
-/** The `policy` of a Group. The error for a missing one suggests the example. */
-export const policyNameSchema = { ...nameSchema, title: 'a name', examples: [RECOMMENDED_POLICY] } as const
 
 /** Matches `isPath`. */
 export const pathSchema = {

@@ -6,7 +6,7 @@ import type {
   StateSketch,
 } from '../contract/verdict-views.ts'
 import type { PolicyDocument } from '../manifest/manifest-document.ts'
-import { resolvePolicy } from '../../../policies/resolve-policy.ts'
+import { type DeclaredPolicy, resolvePolicy, withoutDefaultWatch } from '../../../policies/resolve-policy.ts'
 import type { Scenario } from '../../../policies/vocabulary/policy-definition.ts'
 import { sketchState } from './state-sketch.ts'
 import { runScenario, type ScenarioResult } from './run-scenario.ts'
@@ -72,7 +72,8 @@ async function traceScenario(
 ): Promise<ScenarioRun> {
   const trace: string[] = []
   const scenes: StateSketch[] = []
-  const played = runScenario(policyOf(document), scenario, undefined, (sentence, play) => {
+  const policy = policyOf(withoutDefaultWatch(document))
+  const played = runScenario(policy, scenario, undefined, (sentence, play) => {
     if (trace.length === TRACED_SENTENCES_MAX) return
     trace.push(sentence)
     scenes.push(sketchState(play))
@@ -85,7 +86,7 @@ export async function runScenarios(
   document: PolicyDocument,
   yieldControl: YieldControl,
 ): Promise<readonly ScenarioResult[]> {
-  const policy = policyOf(document)
+  const policy = policyOf(withoutDefaultWatch(document))
   const results: ScenarioResult[] = []
   for (const scenario of document.scenarios ?? [])
     results.push(await runYielding(runScenario(policy, scenario), yieldControl))
@@ -93,7 +94,7 @@ export async function runScenarios(
 }
 
 /** Stubs any other policy that the document names. It may be declared elsewhere and is not under test. */
-function policyOf(document: PolicyDocument) {
+function policyOf(document: DeclaredPolicy) {
   const resolved = resolvePolicy(document, name => ({ name, uses: 'eventual', with: {} }))
   if (resolved === undefined) throw new TypeError(`the policy ${document.name} was not checked`)
   return resolved

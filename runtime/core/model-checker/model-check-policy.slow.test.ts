@@ -23,7 +23,7 @@ const OPTIONS: Readonly<Record<string, readonly object[]>> = {
   eventual: [{}, { quorum: '100%', onTimeout: 'pause' }, { quorum: 1, floor: 0 }],
   gradual: [
     {},
-    { waves: ['100%'], failureBudget: 0 },
+    { waves: ['100%'], failureBudget: 0, watchRequests: false },
     { waves: [1, 2, 3], promote: 'manual', onTimeout: 'pause', failureBudget: 1 },
     { waves: [{ where: { zone: 'nowhere' } }, '50%'] },
     { waves: [{ perLabel: 'zone', count: 1 }, '100%'], promote: 'once', silenceTimeout: '10m' },
@@ -37,7 +37,7 @@ const OPTIONS: Readonly<Record<string, readonly object[]>> = {
   ],
   guarded: [process.env['KONOR_TEST'] === 'full' ? {} : { waves: [1, '100%'] }],
   'guarded-strict': [process.env['KONOR_TEST'] === 'full' ? {} : { waves: [1, '100%'] }],
-  canary: [{}, { onInconclusive: 'rollback', failureBudget: '50%', cohort: 2 }],
+  canary: [{}, { watchRequests: false, onInconclusive: 'rollback', failureBudget: '50%', cohort: 2 }],
   constrained: [{}],
 }
 

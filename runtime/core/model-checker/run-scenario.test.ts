@@ -1,6 +1,6 @@
 import test from 'ava'
 import type { ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
-import { resolvePolicy } from '../../../policies/resolve-policy.ts'
+import { resolvePolicy, withoutDefaultWatch } from '../../../policies/resolve-policy.ts'
 import { runScenario, type ScenarioResult } from './run-scenario.ts'
 import { modelCheckPolicy } from './model-check-policy.ts'
 
@@ -104,7 +104,9 @@ test('the error for an unknown phrase lists the valid phrases', t => {
 })
 
 test('an unhealthy process holds back the next wave until it has completed the bake', t => {
-  const policy = resolvePolicy({ name: 'mine', uses: 'gradual', with: { waves: [1, '100%'], bake: '1m' } })
+  const policy = resolvePolicy(
+    withoutDefaultWatch({ name: 'mine', uses: 'gradual', with: { waves: [1, '100%'], bake: '1m' } }),
+  )
   const steps = [
     { when: ['n1 applies it', 'n1 becomes unhealthy', '2m pass'], then: '1 node is offered it' },
     { when: 'n1 stays up for the bake', then: '3 nodes are offered it' },

@@ -27,7 +27,7 @@ export const guardedCostBench: Bench = {
     await fleet.rollOut()
     const usedMs = { gradual: [] as number[], guarded: [] as number[] }
     for (const uses of ['gradual', 'guarded', 'guarded', 'gradual'] as const) {
-      await fleet.setPolicy({ uses, with: { waves: WAVES, bake: BAKE } })
+      await fleet.setPolicy({ uses, with: { waves: WAVES, bake: BAKE, watchRequests: uses === 'guarded' } })
       const { job, cpuMs } = await measureRollout(fleet)
       if (uses === 'guarded') await expectJudged(fleet, job)
       usedMs[uses].push(cpuMs)

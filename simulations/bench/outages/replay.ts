@@ -53,7 +53,10 @@ export async function replay(
       },
       PATIENT,
     )
-  await applyManifests(http, groupManifests(group, `/${group}`, { uses, with: OPTIONS }))
+  await applyManifests(
+    http,
+    groupManifests(group, `/${group}`, { uses, with: { ...OPTIONS, watchRequests: uses === 'guarded' } }),
+  )
   if (mechanism === 'outdated') await untilStopped(await write(mechanism))
   const reached = new Set<Host>()
   const hosts = await startHosts(context, http, group, host => host.value === mechanism && reached.add(host))

@@ -17,7 +17,7 @@ import { expectStatus } from './http-client.ts'
 export const FLEET_AGENTS = Number(process.env['KONOR_BENCH_AGENTS'] ?? 10_000)
 const PATH = '/bench/fleet'
 export const WAVES = ['1%', '10%', '50%', '100%']
-const POLICY = { uses: 'gradual', with: { waves: WAVES, bake: '1s' } }
+const POLICY = { uses: 'gradual', with: { waves: WAVES, bake: '1s', watchRequests: false } }
 /** Keeps each process below common limits on open files. */
 export const AGENTS_PER_PROCESS = 2_500
 /** Rare enough that polling adds little to central's CPU time. */

@@ -9,6 +9,7 @@ import { POLICY_BOUNDARIES } from './policy-boundaries.ts'
 import { PROCESS_BOUNDARIES } from './process-boundaries.ts'
 import { REQUEST_BOUNDARIES } from './request-boundaries.ts'
 import { FLAG_BOUNDARIES } from './flag-boundaries.ts'
+import { ONLY_WARNINGS } from '../drill-policy.ts'
 
 /** The drills by ID. An ID also names the drill's group and its value. */
 export type Boundaries = ReadonlyMap<string, Boundary>
@@ -104,5 +105,6 @@ function drawPolicy(
   const uses = random.pick(choices)
   if (options.bake === undefined) return { uses, with: options }
   const reach = uses === 'canary' ? { cohort: '100%', then: 'eventual' } : { waves: ['100%'] }
-  return { uses, with: { ...reach, salt: String(random.integer(1_000)), ...options } }
+  const requests = uses === 'guarded' ? ONLY_WARNINGS : { watchRequests: false }
+  return { uses, with: { ...reach, ...requests, salt: String(random.integer(1_000)), ...options } }
 }

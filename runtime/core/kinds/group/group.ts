@@ -1,3 +1,4 @@
+import { RECOMMENDED_POLICY } from '../../../../actors/domain/policy-presets.ts'
 import { ABSENT_AFTER_DEFAULT, type SettingName } from '../../../../actors/group/settings.ts'
 import { duration } from '../../../../policies/kit/option-schemas.ts'
 import type { GroupView } from '../../contract/views.ts'
@@ -13,7 +14,7 @@ import {
 } from '../../manifest/manifest-bounds.ts'
 import type { GroupDocument } from '../../manifest/manifest-document.ts'
 import type { Problem } from '../../manifest/problems.ts'
-import { nameSchema, nodeLabelsSchema, pathSchema, policyNameSchema } from '../../manifest/schemas.ts'
+import { nameSchema, nodeLabelsSchema, pathSchema } from '../../manifest/schemas.ts'
 import { defineKind } from '../kind.ts'
 import { listSection, tableSection } from '../describe-section.ts'
 import { namespaceColumn } from '../plain-kind.ts'
@@ -33,7 +34,8 @@ import { findingSchema } from '../../contract/protection-views.ts'
 import { evidenceText } from '../../contract/service-evidence.ts'
 import { COVERAGE_TEXTS } from '../../contract/request-coverage.ts'
 
-type GroupSpec = Pick<GroupDocument, 'sets' | 'policy' | 'nodes' | 'nodesOf' | SettingName> & {
+type GroupSpec = Pick<GroupDocument, 'sets' | 'nodes' | 'nodesOf' | SettingName> & {
+  readonly policy?: string
   readonly merge?: 'replace' | 'deep'
   readonly overrides?: readonly Override[]
 }
@@ -52,9 +54,13 @@ export const group = defineKind<GroupView>({
   spec: closed(
     {
       sets: { type: 'array', minItems: 1, maxItems: GROUP_SETS_MAX, items: pathSchema },
-      policy: policyNameSchema,
     },
     {
+      policy: {
+        ...nameSchema,
+        description: `the name of a built-in policy or a Policy (default: ${RECOMMENDED_POLICY})`,
+        examples: [RECOMMENDED_POLICY],
+      },
       merge: {
         ...oneOf('replace', 'deep'),
         description: 'whether a later ConfigSet replaces a map (default) or merges into it key by key',
@@ -127,12 +133,13 @@ export const group = defineKind<GroupView>({
     name,
     namespace,
     labels,
-    spec: { merge, overrides = [], ...spec },
+    spec: { policy = RECOMMENDED_POLICY, merge, overrides = [], ...spec },
     origin,
   }: DocumentText<GroupSpec>) => ({
     kind: 'Group',
     name,
     labels,
+    policy,
     ...spec,
     sets: [...spec.sets, ...new Set(overrides.map(({ set }) => set))],
     ...layeringField({ merge, overrides, labelsOf: spec.nodesOf ?? namespace }),

@@ -39,7 +39,10 @@ function manifestsOf({ groups, hasSchema }: History): string {
     documentText('Namespace', '/shop', { ...shop, roles: { editor: ['shop'] } }),
     documentText('Namespace', BASE, { ...shop, roles: { editor: ['shop'], publisher: ['bank'] } }),
     documentText('Namespace', '/bank', { approvals: 0, roles: { publisher: ['bank'] } }),
-    documentText('Policy', 'waves', { uses: 'gradual', with: { waves: [1, '100%'], bake: '4s' } }),
+    documentText('Policy', 'waves', {
+      uses: 'gradual',
+      with: { waves: [1, '100%'], bake: '4s', watchRequests: false },
+    }),
     ...pathsOf(groups).map(path => {
       const keys = keysOf([path]).filter(key => !SCHEMA_KEYS.includes(key))
       return documentText('ConfigSet', path, { entries: Object.fromEntries(keys.map(key => [key, 0])) })

@@ -6,6 +6,8 @@ import { ADMIN } from '../core.test.kit.ts'
 import { NODES, PolicyScenario } from './policies.test.kit.ts'
 
 const MINUTE = 61_000
+/** A scenario has one verdict, which would also answer for the requests. */
+const ONLY_CHECKS = ', watchRequests: false'
 const canary = (options = '') => `{ uses: canary, with: { cohort: 30%, bake: 5m, checkEvery: 1m${options} } }`
 
 async function baked(options = '', verdict = 'passed'): Promise<PolicyScenario> {
@@ -36,8 +38,22 @@ test('the rollout view shows the end of the bake instead of the next check', asy
   const { core } = scenario
   const now = { timeMs: core.leader.position.timeMs, wallMs: 0 }
   const view = rolloutView(core.leader.view, core.group('web'), now, 0)
-  t.like(view, { phase: 'baking.watching', until: '1970-01-01T00:05:00.000Z' })
+  t.like(view, { phase: 'guarding.resting', until: '1970-01-01T00:05:00.000Z' })
   await core.stop()
+})
+
+test('a canary hands over only after its requests have passed, and then to guarded-strict', async t => {
+  const scenario = await baked('', 'inconclusive')
+  const { core } = scenario
+  t.teardown(() => core.stop())
+  const view = () => rolloutView(core.leader.view, core.group('web'), { timeMs: 0, wallMs: 0 }, 0)
+  t.like(view(), { phase: 'confirming.resting' })
+  core.verdict = 'passed'
+  await scenario.wait(5_000)
+  t.like(view(), { policy: 'guarded-strict' })
+  t.is(scenario.offered().length, 2, 'its first wave always bakes')
+  await scenario.wait(5 * MINUTE)
+  t.is(scenario.offered().length, 3)
 })
 
 test('a failed check rolls back the candidate immediately', async t => {
@@ -52,7 +68,7 @@ test('a failed check rolls back the candidate immediately', async t => {
 
 for (const verdict of ['inconclusive', 'unknown']) {
   test(`the verdict ${verdict} waits for a user's decision`, async t => {
-    const scenario = await baked('', verdict)
+    const scenario = await baked(`${ONLY_CHECKS}, then: eventual`, verdict)
     t.is(scenario.offered().length, 2)
     t.is(scenario.committed, 1)
     const { view } = scenario.core.leader
@@ -69,7 +85,7 @@ for (const verdict of ['inconclusive', 'unknown']) {
 }
 
 test('a canary node that fails while the rollout waits for a user triggers a rollback', async t => {
-  const scenario = await baked('', 'inconclusive')
+  const scenario = await baked(ONLY_CHECKS, 'inconclusive')
   const [canary = ''] = scenario.offered()
   await scenario.core.rejected('web', 2, canary)
   t.like(scenario.core.group('web').committed, { revision: 3, restores: 1 })
@@ -77,7 +93,7 @@ test('a canary node that fails while the rollout waits for a user triggers a rol
 })
 
 test('onInconclusive: rollback rolls back on an unknown verdict', async t => {
-  const scenario = await baked(', onInconclusive: rollback', 'unknown')
+  const scenario = await baked(`${ONLY_CHECKS}, onInconclusive: rollback`, 'unknown')
   t.is(scenario.committed, 3)
   await scenario.core.stop()
 })

@@ -50,7 +50,7 @@ test('a timer that starts during a freeze runs in full after the thaw', async t 
 
 test('canary checks continue during a freeze, and a failure rolls back', async t => {
   const scenario = await PolicyScenario.start(
-    '{ uses: canary, with: { cohort: 2, bake: 5m, checkEvery: 1m } }',
+    '{ uses: canary, with: { cohort: 2, bake: 5m, checks: [{ metric: errorRate, max: 1 }] } }',
   )
   const { core } = scenario
   await scenario.publish('two')

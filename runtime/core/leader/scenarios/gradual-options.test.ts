@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
-import { resolvePolicy } from '../../../../policies/resolve-policy.ts'
+import { chainOf, resolvePolicy } from '../../../../policies/resolve-policy.ts'
 import { rolloutView } from '../../../server/central/reads/rollout-view.ts'
 import { ADMIN, NODE } from '../core.test.kit.ts'
 import { NODES, PolicyScenario } from './policies.test.kit.ts'
@@ -10,10 +10,10 @@ const CHECKS = 'checks: [{ metric: errorRate, max: 1 }]'
 /** A scenario's clock starts at midnight. */
 const HOURS = 'windows: [{ from: "01:00", to: "02:00" }]'
 
-/** Starts a rollout to six nodes in three zones. */
+/** Starts a rollout to six nodes in three zones. Only the checks get a scenario's verdict. */
 async function rolling(t: ExecutionContext, options: string, waves = '[1, 50%, 100%]') {
   const scenario = await PolicyScenario.start(
-    `{ uses: gradual, with: { waves: ${waves}, bake: 3m, ${options} } }`,
+    `{ uses: gradual, with: { waves: ${waves}, bake: 3m, watchRequests: false, ${options} } }`,
   )
   const { core } = scenario
   t.teardown(() => core.stop())
@@ -136,6 +136,18 @@ test('a policy without the newer options keeps the digest of approved plans', t 
   const approved = '8c65b786681659ec148fb32bb944f264e0fbe1939fe1f1642547b00c4ab0dfdb'
   t.is<unknown, string>(digestWith({}), approved)
   t.not<unknown, string>(digestWith({ checks: ['healthy'] }), approved)
+})
+
+test('the built-in policies keep the digests that approvals of 0.9.0 cover', t => {
+  const digestsOf = (uses: string) =>
+    chainOf(resolvePolicy({ name: 'p', uses, with: {} }) ?? t.fail()).map(({ digest }) => digest.slice(0, 16))
+  t.deepEqual(['gradual', 'guarded', 'guarded-strict', 'canary', 'constrained'].map(digestsOf), [
+    ['249f0b84a096e94d'],
+    ['9d8bd3ed0631ac96'],
+    ['65f64d3797e8d99f'],
+    ['6aaad44fe60d13eb', 'fb6ba9c35f278c59'],
+    ['1348af74da6d7d66', 'fb6ba9c35f278c59'],
+  ])
 })
 
 for (const [waves, expected] of [

@@ -30,7 +30,7 @@ const FAULTS: Record<string, (host: Host) => void> = {
 const POLICIES = {
   gradual: waves(1, '100%'),
   steps: waves({ step: 1 }),
-  canary: { uses: 'canary', with: { cohort: 1, bake: '1m', then: waves('100%') } },
+  canary: { uses: 'canary', with: { cohort: 1, bake: '1m', watchRequests: false, then: waves('100%') } },
   custom: timedWith({ failureBudget: 0 }),
 }
 

@@ -255,7 +255,7 @@ export class LivingFleet {
 /** Adds an excused node, a vacated place, a young process and a mitigation to a golden journal. */
 export async function recordLivingFleet(core: TestCore): Promise<void> {
   const fleet = await LivingFleet.start(
-    { uses: 'gradual', with: { waves: [1, '100%'], bake: '1m' } },
+    { uses: 'gradual', with: { waves: [1, '100%'], bake: '1m', watchRequests: false } },
     6,
     {},
     core,

@@ -8,8 +8,12 @@ import { NODE, ROOT, SYSTEM, TestCore } from '../core.test.kit.ts'
 
 export const MINUTE_MS = 60_000
 
+/** The test fleets have no request counters to poll. */
 export function gradualWith(options: object = {}): object {
-  return { uses: 'gradual', with: { waves: [1, '50%', '100%'], bake: '1m', ...options } }
+  return {
+    uses: 'gradual',
+    with: { waves: [1, '50%', '100%'], bake: '1m', watchRequests: false, ...options },
+  }
 }
 
 /** A custom policy that leaves its first wave on a timer, without a guard. */

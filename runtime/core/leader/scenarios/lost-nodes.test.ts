@@ -12,7 +12,10 @@ async function start(t: ExecutionContext, policy = gradualWith(), size = 4) {
 
 const POLICIES = {
   gradual: gradualWith,
-  canary: (options = {}) => ({ uses: 'canary', with: { cohort: 1, bake: '1m', ...options } }),
+  canary: (options = {}) => ({
+    uses: 'canary',
+    with: { cohort: 1, bake: '1m', then: 'eventual', ...options },
+  }),
   'a timed custom policy': timedWith,
 }
 

@@ -10,7 +10,7 @@ const POLICIES = {
   gradual: '{ uses: gradual, with: { waves: [1, 100%], bake: 1m, progressTimeout: 5m } }',
   checked:
     '{ uses: gradual, with: { waves: [1, 100%], bake: 1m, progressTimeout: 5m, checks: [{ metric: e, max: 1 }] } }',
-  canary: '{ uses: canary, with: { cohort: 1, bake: 1m, progressTimeout: 5m } }',
+  canary: '{ uses: canary, with: { cohort: 1, bake: 1m, progressTimeout: 5m, then: eventual } }',
 }
 
 function viewOf({ leader, clock }: TestCore) {

@@ -131,17 +131,17 @@ const KINDS: Readonly<Record<string, KindText>> = {
   'refused-requests': {
     title: 'change refuses requests',
     advice:
-      'With onRefusals: rollback in the policy, such a change stops if successes lose pace while other nodes are left to compare with.',
+      'Unless the policy has onRefusals: warn, such a change stops if successes lose pace while other nodes are left to compare with.',
   },
   'slow-requests': {
     title: 'requests got slower with a change',
     advice:
-      'With onSlow: rollback in the policy, such a change stops while other nodes are left to compare with.',
+      'Unless the policy has onSlow: warn, such a change stops while other nodes are left to compare with.',
   },
   'stopped-work': {
     title: 'work stopped with a change',
     advice:
-      'With onStoppedWork: rollback in the policy, such a change stops while other nodes are left to compare with.',
+      'Unless the policy has onStoppedWork: warn, such a change stops while other nodes are left to compare with.',
   },
   'rising-round-trip': {
     title: 'node latency is high',

@@ -2,11 +2,12 @@ import type { OfferSpec } from '../../../../actors/deployment/offer.ts'
 import type { UpgradePlan } from '../../../../actors/upgrade/context.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { gradual } from '../../../../policies/gradual.ts'
-import type { DeclaredPolicy } from '../../../../policies/resolve-policy.ts'
+import { type DeclaredPolicy, withoutDefaultWatch } from '../../../../policies/resolve-policy.ts'
 import { statechartNameOf } from '../../../../policies/vocabulary/policy-definition.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { type ManifestDocument, plainDocumentsOfKind } from '../../../core/manifest/manifest-document.ts'
 import { policyNamed } from '../../../core/leader/prepare/versions/policy-named.ts'
+import { declaredPolicy } from '../../../core/leader/state-queries.ts'
 import { isRepeating } from '../../../../actors/domain/cohort.ts'
 
 /**
@@ -23,7 +24,9 @@ export function upgradePolicy(
       details: { policy: name },
       help: 'Choose a Policy that uses gradual and has no checks.',
     })
-  const policy = policyNamed(view, name, pendingPolicies)
+  const declared = pendingPolicies.find(one => one.name === name) ?? declaredPolicy(view, name)
+  const unwatched = withoutDefaultWatch(declared ?? { name, uses: name, with: {} })
+  const policy = policyNamed(view, name, [unwatched, ...pendingPolicies])
   if (policy === undefined) throw refusal('it does not exist')
   if (policy.chart !== statechartNameOf(gradual)) throw refusal('it does not use gradual')
   if ([policy.options.checks ?? []].flat().length > 0)

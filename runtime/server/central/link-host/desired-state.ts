@@ -313,20 +313,22 @@ export function optionsOfChain(view: StateView, { policy }: GroupContext): reado
   const chain: PolicyOptions[] = []
   let next: PolicyOptions['then'] = policy
   for (let left = POLICY_CHAIN_MAX; next !== undefined && left > 0; left--) {
-    const options = optionsOf(view, next)
-    chain.push(options)
-    next = options.then
+    const { uses, with: given } = describedPolicy(view, next)
+    const { then, ...defaults } = builtInPolicies.get(uses)?.defaults ?? {}
+    chain.push({ ...defaults, ...given })
+    // A default `then` means the built-in policy, even if a Policy has its name.
+    next = given?.then ?? (typeof then === 'string' ? { uses: then } : then)
   }
   return chain
 }
 
-/** Returns all options of a policy, given by name or inline in another policy's `then`. */
-function optionsOf(view: StateView, described: NonNullable<PolicyOptions['then']>): PolicyOptions {
-  if (typeof described !== 'string')
-    return { ...builtInPolicies.get(described.uses)?.defaults, ...described.with }
-  const record = view.get(policyAddress(described))
-  const declared = record === undefined || isDone(record) ? undefined : contextOf(record)
-  return { ...builtInPolicies.get(declared?.uses ?? described)?.defaults, ...declared?.with }
+type NextPolicy = NonNullable<PolicyOptions['then']>
+
+/** Looks up a policy that is given by name. Another policy's `then` may also have it inline. */
+function describedPolicy(view: StateView, policy: NextPolicy): Exclude<NextPolicy, string> {
+  if (typeof policy !== 'string') return policy
+  const record = view.get(policyAddress(policy))
+  return record === undefined || isDone(record) ? { uses: policy } : contextOf(record)
 }
 
 function durationOf(option: CborValue | undefined, fallback: string): number {

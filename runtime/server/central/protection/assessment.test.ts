@@ -110,13 +110,21 @@ test('options count through uses and then, and a canary is a wave', async t => {
   for (const [policy, expected] of [
     ['uses: constrained, with: { then: good }', ''],
     ['uses: canary, with: { cohort: 1, then: good }', ''],
-    ['uses: canary, with: { cohort: 1 }', 'fail requests-ignored'],
-    ['uses: constrained', 'fail no-waves,fail requests-ignored'],
-    ['uses: guarded, with: { failureBudget: 1 }', 'warn refusals-ignored,warn routes-ignored'],
+    ['uses: canary, with: { cohort: 1 }', 'note zero-budget'],
+    ['uses: canary, with: { cohort: 1, watchRequests: false, then: eventual }', 'fail requests-ignored'],
+    ['uses: canary, with: { cohort: 1, bake: 1m, onRefusals: warn, then: good }', ''],
+    ['uses: constrained', 'note zero-budget'],
+    ['uses: constrained, with: { then: eventual }', 'fail no-waves,fail requests-ignored'],
+    ['uses: guarded, with: { failureBudget: 1 }', ''],
+    [
+      'uses: guarded, with: { failureBudget: 1, onRefusals: warn, onBrokenRoute: warn }',
+      'warn refusals-ignored,warn routes-ignored',
+    ],
     ['uses: guarded-strict, with: { failureBudget: 1, bake: 10s }', 'warn short-bake'],
     ['uses: guarded-strict, with: { failureBudget: 1, bake: 2m }', 'note short-bake'],
     ['uses: guarded-strict, with: { failureBudget: 1, bake: 3m }', ''],
-    ['uses: gradual, with: { failureBudget: 1, bake: 2m }', 'fail requests-ignored'],
+    ['uses: gradual, with: { failureBudget: 1 }', ''],
+    ['uses: gradual, with: { failureBudget: 1, bake: 2m, watchRequests: false }', 'fail requests-ignored'],
     ['uses: guarded-strict, with: { failureBudget: 1, waves: [100%] }', 'warn no-waves'],
     ['uses: guarded-strict', 'note zero-budget'],
   ]) {
@@ -130,7 +138,8 @@ test('an accepted risk and a health check turn findings into notes, but no check
   await report({ requests: 'uncounted' })
   await declare(`policy: good, processes: [web], ${findings()[0]?.fix}\n`)
   t.deepEqual(levels(), ['note uncounted'])
-  const checked = 'uses: gradual, with: { failureBudget: 1, checks: [{ metric: cpuShare, max: 1 }] }'
+  const checked =
+    'uses: gradual, with: { failureBudget: 1, watchRequests: false, checks: [{ metric: cpuShare, max: 1 }] }'
   await declare('policy: checked, processes: [web]', `Policy checked { ${checked} }`)
   t.deepEqual(levels(), ['note requests-ignored'])
   await declare('policy: checked, processes: [web, mailer]')

@@ -46,7 +46,7 @@ export const POLICY_RULES = {
         `the waves of ${facts.policy.name} bake no node with a process, so a crash stops nothing`,
       )
     if (bakeMsOf(longest) >= SHORT_BAKE_MS) {
-      const judge = requestJudgeOf(facts)
+      const [judge] = requestJudgesOf(facts).toSorted((one, other) => bakeMsOf(other) - bakeMsOf(one))
       if (judge === undefined || bakeMsOf(judge) >= SYMPTOM_LASTS_MS) return undefined
       const text = `a bake of ${judge.options.bake} can end before slow answers or stopped work show, which takes three minutes`
       return { ...warning(facts, judge, text, 'bake: 5m'), level: 'note' }
@@ -60,18 +60,18 @@ export const POLICY_RULES = {
   },
 
   'requests-ignored': facts => {
-    const [judge, { name }] = [requestJudgeOf(facts), facts.policy]
+    const [judges, { name }] = [requestJudgesOf(facts), facts.policy]
     const result = 'so it commits a change that fails every request'
     const last = facts.chain.at(-1) ?? facts.policy
     const option = 'waves' in last.options && optionLine(facts, last, 'watchRequests: true')
-    const other = option ? `. To keep the other options of ${last.name}, add watchRequests: true to it` : ''
-    if (judge === undefined) return failure(facts, `${name} lacks watchRequests, ${result}${other}`)
+    const other = option ? `. To keep the other options of ${last.name}, remove its watchRequests: false` : ''
+    if (judges.length === 0) return failure(facts, `${name} watches no requests, ${result}${other}`)
     if (facts.isCustom || hasEmptyStart(facts)) return undefined
     const counting = nodesWith(
       facts,
       ({ requests }) => requests !== 'uncounted' && requests !== 'unsupported',
     )
-    return stagesBaking(facts, counting).includes(judge)
+    return stagesBaking(facts, counting).some(stage => judges.includes(stage))
       ? undefined
       : failure(facts, `${name} watches no wave with a node that counts requests, ${result}`)
   },
@@ -133,9 +133,9 @@ export const POLICY_RULES = {
   },
 } satisfies Partial<Record<GroupCode, GroupRule>>
 
-/** Returns the policy that judges the requests of its waves. */
-export function requestJudgeOf({ chain }: Pick<GroupFacts, 'chain'>): ResolvedPolicy | undefined {
-  return chain.find(({ options }) => options.watchRequests === true)
+/** Returns the policies that judge the requests of their waves. */
+export function requestJudgesOf({ chain }: Pick<GroupFacts, 'chain'>): readonly ResolvedPolicy[] {
+  return chain.filter(({ options }) => options.watchRequests === true)
 }
 
 /** Returns the online nodes that run such a process. An agent that names no processes may run any. */
@@ -160,8 +160,9 @@ function unlessRollback(
   option: 'onRefusals' | 'onBrokenRoute',
   change: string,
 ): Verdict | undefined {
-  const judge = requestJudgeOf(facts)
-  if (judge === undefined || judge.options[option] === 'rollback') return undefined
+  const judges = requestJudgesOf(facts)
+  const [judge] = judges
+  if (judge === undefined || judges.some(({ options }) => options[option] === 'rollback')) return undefined
   return warning(facts, judge, `${judge.name} commits ${change}, and only warns`, `${option}: rollback`)
 }
 

@@ -14,7 +14,7 @@ import { groupBy } from '../../../lib/collections/group-by.ts'
 import { visibleText } from '../../../lib/text/printable-text.ts'
 import { Assessment } from './assessment.ts'
 import { type AssessedGroup, nodesText } from './group-facts.ts'
-import { POLICY_RULES, requestJudgeOf } from './policy-rules.ts'
+import { POLICY_RULES, requestJudgesOf } from './policy-rules.ts'
 import { watchedServices } from './process-rules.ts'
 import { requestCoverage } from './evidence.ts'
 
@@ -95,7 +95,7 @@ function uncountedWarnings(
   group: AssessedGroup,
   plan: GroupPlan | undefined,
 ): readonly string[] {
-  if (plan === undefined || !requestJudgeOf({ chain: chainOf(plan.policy) })) return []
+  if (plan === undefined || requestJudgesOf({ chain: chainOf(plan.policy) }).length === 0) return []
   const facts = assessment.factsOf(group)
   const isAccepted = (process: string) =>
     group.acceptRisks?.some(one => ['uncounted', `uncounted:${process}`].includes(one))

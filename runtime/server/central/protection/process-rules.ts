@@ -8,7 +8,7 @@ import { visibleText } from '../../../lib/text/printable-text.ts'
 import { optionsOfChain } from '../link-host/desired-state.ts'
 import { gapsOf, isStalled } from './forecast-rollout.ts'
 import { type Fleet, type GroupFacts, type GroupRule, quotedName, type Verdict } from './group-facts.ts'
-import { requestJudgeOf } from './policy-rules.ts'
+import { requestJudgesOf } from './policy-rules.ts'
 import { isStartedByRun, listedServices, type Service, type ServiceReport } from './evidence.ts'
 import { tokenFix } from './token-fix.ts'
 
@@ -175,7 +175,7 @@ function servicesOf({ group, services }: GroupFacts): readonly Service[] {
 export function watchedServices(facts: GroupFacts): readonly Service[] {
   const current = groupNamed(facts.view, facts.group.name)
   const isCounting = current && optionsOfChain(facts.view, current).some(one => one.watchRequests === true)
-  return isCounting && requestJudgeOf(facts) ? servicesOf(facts) : []
+  return isCounting && requestJudgesOf(facts).length > 0 ? servicesOf(facts) : []
 }
 
 function timingAdvice(reports: readonly ServiceReport[]): string {

@@ -48,7 +48,7 @@ test('the earliest end counts down through the soak and the waves, and a healthy
   await pipeline.wait(2 * MINUTE)
   t.like(progress(job), {
     nodes: { total: 3, delivered: 1 },
-    waitsFor: 'this wave is baking',
+    waitsFor: 'this wave is baking, and is judged by any requests that its processes count',
     waitsForNodes: undefined,
     minutes: 8,
   })

@@ -20,7 +20,8 @@ async function start(
   size = 4,
   options = {},
 ) {
-  const fleet = await TestFleet.start({ uses, with: { bake: '1m', ...options } }, size)
+  const watchRequests = uses === 'guarded'
+  const fleet = await TestFleet.start({ uses, with: { bake: '1m', watchRequests, ...options } }, size)
   const { core } = fleet
   const { leader, journal } = core
   t.teardown(() => core.stop())

@@ -7,7 +7,7 @@ test('an apply warns about an option that needs watchRequests', async t => {
     'POST',
     'apply',
     manifests(
-      'Policy plain { uses: gradual, with: { onBrokenRoute: rollback } }',
+      'Policy plain { uses: gradual, with: { watchRequests: false, onBrokenRoute: rollback } }',
       'Policy chain { uses: canary, with: { then: { uses: guarded, with: { watchRequests: false, onRefusals: rollback } } } }',
       'Policy fine { uses: guarded, with: { onBrokenRoute: rollback, onRefusals: rollback } }',
     ),

@@ -27,7 +27,8 @@ const WEAKER: readonly [Spec, Spec, string][] = [
     gradual({ waves: [{ where: { a: 'x' } }] }),
     'wider waves',
   ],
-  [gradual(), using('eventual'), 'fewer waves, a shorter bake'],
+  [gradual(), using('eventual'), 'fewer waves, a shorter bake, no check of failed requests'],
+  [gradual(), gradual({ onRefusals: 'warn' }), 'no rollback on refusals'],
   [
     using('canary', { then: 'gradual' }),
     using('canary', { then: gradual({ bake: '1m' }) }),
@@ -43,7 +44,7 @@ const WEAKER: readonly [Spec, Spec, string][] = [
   [gradual({ promote: 'manual' }), gradual({ promote: 'once' }), 'fewer promotions'],
   [gradual({ windows: [office] }), gradual({ windows: [{ ...office, days: 'mon-sat' }] }), 'wider windows'],
   [
-    using('constrained', { windows: [office], maxNodes: 5 }),
+    using('constrained', { windows: [office], maxNodes: 5, then: 'eventual' }),
     using('eventual'),
     'wider windows, a larger maxNodes',
   ],
