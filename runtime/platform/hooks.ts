@@ -9,6 +9,7 @@ import { refuseDenied } from './rules/rules.ts'
 import { checkSources, releaseDocuments } from './sources/commands.ts'
 import { refuseUnsuitablePolicies } from './deployments/upgrades/upgrade-policy.ts'
 import { deploymentWarnings } from './deployments/warnings.ts'
+import { refuseMissingRunners } from './offers/missing-runners.ts'
 import { withOfferFiles } from './offers/offer-files.ts'
 import type { ApplyHooks } from '../core/leader/preparation.ts'
 import type { FoldHooks } from '../core/leader/commands/command.ts'
@@ -29,7 +30,9 @@ export const applyHooks: ApplyHooks = {
   attachFiles: withOfferFiles,
   mutate: (preparation, { action }, documents, edited) =>
     OUTPUT_ACTIONS.has(action) ? documents : withOutputsKept(preparation, documents, edited),
-  validate(preparation, { id, caller, action, options }, documents, edits) {
+  validate(preparation, { id, caller, action, options, review, undoes }, documents, edits) {
+    // An undo restores a stored version, and an open approval stays valid.
+    if (review === undefined && undoes === undefined) refuseMissingRunners(preparation.view, documents)
     const orders = ordersOf(
       preparation,
       { job: id, by: caller.principal },

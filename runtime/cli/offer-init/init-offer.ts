@@ -45,7 +45,7 @@ export async function initOffer(folder: string, givenName: string | undefined): 
     },
   }
   const comments = [
-    `The folder ${path} is relative to this file. Add "runners: GROUP" to the engine entry to choose its runners.`,
+    `The folder ${path} is relative to this file. Before you apply it, add "runners: GROUP" to the engine entry.`,
     'Remove the fields that teams must not set. Their defaults then apply.',
     ...notes,
     'List in urgentOutputs the outputs whose old value stops working at the apply. They skip waves and soaks.',
