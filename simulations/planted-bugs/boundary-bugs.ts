@@ -107,9 +107,9 @@ export const BOUNDARY_BUGS: readonly PlantedBug[] = [
     name: 'a suspicion does not extend the bake',
     consequence: 'a short bake passes a change that fails requests',
     guarantee: 20,
-    file: 'policies/gradual',
+    file: 'policies/kit/request-states',
     before: "watchesRequests, target: 'confirming'",
-    after: "watchesRequests, target: 'baked'",
+    after: 'watchesRequests, target',
     detectedBy,
   },
   {
