@@ -8,7 +8,7 @@ import { repeated } from './arguments.ts'
 export function allowJumpOption(): Option {
   return new Option(
     '--allow-jump <key>',
-    "accept a change in this key's size that exceeds its schema's x-confman-max-change (repeatable)",
+    "accept that this key becomes empty, stops parsing, or exceeds its schema's x-confman-max-change (repeatable)",
   ).argParser<readonly string[]>(repeated)
 }
 

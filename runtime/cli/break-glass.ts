@@ -23,7 +23,7 @@ export async function breakGlass(
   { io, settings }: Session,
   client: Client,
   { path, set, remove, seal, unseal }: Edit,
-  from: string | undefined,
+  { from, force }: { readonly from: string | undefined; readonly force: boolean | undefined },
 ): Promise<JobView> {
   const change = { path: absolute(path), set, remove, seal, unseal, from: from && Number(from) }
   // A draft is judged at the regular pace, so its problems need not stop an urgent publication.
@@ -35,7 +35,7 @@ export async function breakGlass(
   // Any editor can change the draft between the two calls.
   const body = jsonBody({ breakGlass: reason, review: draft.review })
   const { job = '', warnings = [] } = await client
-    .write<RequestView>('POST', `${route}/publish`, { body, query: { urgent: true } })
+    .write<RequestView>('POST', `${route}/publish`, { body, query: { urgent: true, force } })
     .catch(async (error: unknown) => {
       const noteDraft = (): void => io.note(`check the request with: konor request show ${draft.id}`)
       if (error instanceof RemoteError && error.problem.status < 500)

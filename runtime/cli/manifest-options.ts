@@ -1,19 +1,19 @@
 import type { Command } from 'commander'
 import type { Query } from '../client/requester.ts'
-import type { JumpOptions, MergeOptions } from '../core/contract/writes.ts'
+import type { Confirmations, MergeOptions } from '../core/contract/writes.ts'
 import { DEFAULT_MERGE_PREFERENCE } from '../core/contract/rest-terms.ts'
 import { usageError } from './arguments.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import { shellWord } from '../lib/text/shell-word.ts'
 import { allowJumpFlags, allowJumpOption, refusedJumps } from './allow-jump.ts'
 
-export interface ManifestFlags extends MergeOptions, JumpOptions {
+export interface ManifestFlags extends MergeOptions, Confirmations {
   readonly file?: readonly string[]
   readonly prune?: string
   readonly forcePrune?: boolean
 }
 
-/** Adds `--keep-edits` with its flags, and `--allow-jump`. */
+/** Adds `--keep-edits` with its flags, `--allow-jump` and `--force`. */
 export function addMergeOptions(command: Command): Command {
   return command
     .option(
@@ -28,6 +28,10 @@ export function addMergeOptions(command: Command): Command {
     .option('--no-skip-rejected', 'keep edits, but offer rejected values again')
     .option('--redeliver <job>', 'also deliver the undone or stopped values of this job')
     .addOption(allowJumpOption())
+    .option(
+      '--force',
+      'accept a selector that removes nodes on which processes run, or an urgent change that looks misspelled',
+    )
 }
 
 /** Adds the merge options, `--prune` and `--force-prune` to a command that takes manifests. */
@@ -61,6 +65,7 @@ export function manifestQuery({
   skipRejected,
   redeliver,
   allowJump,
+  force,
 }: ManifestFlags): Query {
   if (keepEdits === false && (skipRejected === true || redeliver !== undefined))
     throw usageError(
@@ -76,20 +81,26 @@ export function manifestQuery({
     forcePrune,
     ...(file !== undefined && mergeQuery({ keepEdits, skipRejected })),
     allowJump,
+    force,
     redeliver: redeliver?.replace(/^job\//, ''),
   }
 }
 
-/** One run of a pipeline cannot get another flag, so a refused jump has the whole command as its next step. */
-export async function withJumpCommand<Result>(
-  flags: ManifestFlags & { readonly request?: boolean },
+/** One run of a pipeline cannot get another flag, so a refused accident has the whole command as its next step. */
+export async function withWayOut<Result>(
+  flags: ManifestFlags & { readonly request?: boolean; readonly urgent?: boolean },
   write: Promise<Result>,
 ): Promise<Result> {
   try {
     return await write
   } catch (thrown) {
     const keys = refusedJumps(thrown)
-    if (keys.length === 0) throw thrown
+    // The usual way out of a refused urgent change is the right name.
+    const needsForce =
+      flags.urgent !== true &&
+      thrown instanceof RemoteError &&
+      thrown.problem.code === 'KONOR_ENGINE_NEEDS_FORCE'
+    if (keys.length === 0 && !needsForce) throw thrown
     const {
       file = [],
       request,
@@ -98,6 +109,7 @@ export async function withJumpCommand<Result>(
       redeliver,
       prune,
       forcePrune,
+      force = needsForce,
       allowJump = [],
     } = flags
     const command = [
@@ -109,11 +121,12 @@ export async function withJumpCommand<Result>(
       redeliver && `--redeliver ${shellWord(redeliver)}`,
       prune && `--prune ${shellWord(prune)}`,
       forcePrune && '--force-prune',
+      force && '--force',
       ...allowJumpFlags([...allowJump, ...keys]),
     ]
       .filter(Boolean)
       .join(' ')
-    const help = `Nothing was changed. To make this jump by hand, run \`${command}\` with the same files. A pipeline passes once that change is published.`
+    const help = `Nothing was changed. If this is intended, run \`${command}\` with the same files. A pipeline passes once that change is published.`
     throw new RemoteError({ ...(thrown as RemoteError).problem, help })
   }
 }

@@ -23,6 +23,13 @@ export function urgentOption(): Option {
   )
 }
 
+export function forceUrgentOption(): Option {
+  return new Option(
+    '--force',
+    'with --urgent, accept a path that no group uses, or a new key that looks misspelled',
+  )
+}
+
 export function ignoreRequestsOption(): Option {
   return new Option(
     '--ignore-requests',

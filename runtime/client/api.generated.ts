@@ -1564,6 +1564,8 @@ export interface Request {
   /** the job whose undone or stopped values the manifests deliver again */
   readonly redeliver?: string
   readonly allowJump?: ReadonlyArray<string>
+  /** whether a selector may remove nodes on which processes run */
+  readonly force?: boolean
   /** for a promotion, where its values ran. Editing the request removes it */
   readonly evidence?: {
     readonly from: {
@@ -3707,8 +3709,10 @@ export interface PostApplyParameters {
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
-  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  /** accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable) */
   readonly allowJump?: ReadonlyArray<string> | undefined
+  /** accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled */
+  readonly force?: boolean | undefined
   /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
   readonly urgent?: boolean | undefined
   /** the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group */
@@ -3748,8 +3752,10 @@ export interface PostPlanParameters {
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
-  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  /** accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable) */
   readonly allowJump?: ReadonlyArray<string> | undefined
+  /** accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled */
+  readonly force?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
@@ -3768,8 +3774,10 @@ export interface PostDiffParameters {
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
-  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  /** accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable) */
   readonly allowJump?: ReadonlyArray<string> | undefined
+  /** accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled */
+  readonly force?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
@@ -3951,8 +3959,10 @@ export interface PatchConfigPathListParameters {
   readonly urgent?: boolean | undefined
   /** the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group */
   readonly ignoreRequests?: boolean | undefined
-  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  /** accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable) */
   readonly allowJump?: ReadonlyArray<string> | undefined
+  /** accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled */
+  readonly force?: boolean | undefined
   /** change nothing, and return the effective change in each group */
   readonly dryRun?: boolean | undefined
   /** the ConfigSet path. Slashes do not need to be encoded */
@@ -4002,8 +4012,10 @@ export interface PutConfigPathKeyParameters {
   readonly urgent?: boolean | undefined
   /** the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group */
   readonly ignoreRequests?: boolean | undefined
-  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  /** accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable) */
   readonly allowJump?: ReadonlyArray<string> | undefined
+  /** accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled */
+  readonly force?: boolean | undefined
   /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
   readonly key: string
@@ -4023,8 +4035,10 @@ export interface DeleteConfigPathKeyParameters {
   readonly urgent?: boolean | undefined
   /** the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group */
   readonly ignoreRequests?: boolean | undefined
-  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  /** accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable) */
   readonly allowJump?: ReadonlyArray<string> | undefined
+  /** accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled */
+  readonly force?: boolean | undefined
   /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
   readonly key: string
@@ -4035,7 +4049,7 @@ export interface PostImportParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  /** accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable) */
   readonly allowJump?: ReadonlyArray<string> | undefined
   readonly body: PostImportBody
 }
@@ -4115,7 +4129,7 @@ export interface PostPromotionsPreviewParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  /** accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable) */
   readonly allowJump?: ReadonlyArray<string> | undefined
   readonly body: PostPromotionsPreviewBody
 }
@@ -4125,7 +4139,7 @@ export interface PostPromotionsParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  /** accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable) */
   readonly allowJump?: ReadonlyArray<string> | undefined
   readonly body: PostPromotionsBody
 }
@@ -4631,8 +4645,10 @@ export interface PostRequestsParameters {
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
-  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  /** accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable) */
   readonly allowJump?: ReadonlyArray<string> | undefined
+  /** accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled */
+  readonly force?: boolean | undefined
   readonly body: PostRequestsBody
 }
 
@@ -4671,8 +4687,10 @@ export interface PutRequestsIdParameters {
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
-  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  /** accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable) */
   readonly allowJump?: ReadonlyArray<string> | undefined
+  /** accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled */
+  readonly force?: boolean | undefined
   readonly id: string
   readonly body: PutRequestsIdBody
 }
@@ -4738,6 +4756,8 @@ export interface PostRequestsIdPublishParameters {
   readonly fresh?: boolean | undefined
   /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
   readonly urgent?: boolean | undefined
+  /** accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled */
+  readonly force?: boolean | undefined
   readonly id: string
   readonly body?: PostRequestsIdPublishBody
 }
@@ -4753,8 +4773,10 @@ export interface PostRequestsPreviewParameters {
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
-  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  /** accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable) */
   readonly allowJump?: ReadonlyArray<string> | undefined
+  /** accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled */
+  readonly force?: boolean | undefined
   readonly body: PostRequestsPreviewBody
 }
 

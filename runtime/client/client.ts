@@ -83,6 +83,7 @@ export interface Client extends Operations {
         | 'keepEdits'
         | 'skipRejected'
         | 'allowJump'
+        | 'force'
       >,
   ): Promise<Job>
   /**

@@ -64,11 +64,23 @@ export function createClientOn(clock: Clock, random: Random, options: ClientOpti
         keepEdits,
         skipRejected,
         allowJump,
+        force,
         ...write
       } = {},
     ) =>
       api.postApply(
-        { body, plan, onFailure, supersede, urgent, ignoreRequests, keepEdits, skipRejected, allowJump },
+        {
+          body,
+          plan,
+          onFailure,
+          supersede,
+          urgent,
+          ignoreRequests,
+          keepEdits,
+          skipRejected,
+          allowJump,
+          force,
+        },
         write,
       ),
     waitForJob: (job, wait) => waitForJob(api, clock, typeof job === 'string' ? job : job.id, wait),

@@ -50,6 +50,13 @@ export const engineErrors = errorTable({
     title: 'A value becomes empty, stops parsing, or changes its size by more than its schema allows',
     help: 'Nothing was changed. Check the program that generated the value. If the jump is intended, repeat the write with `--allow-jump KEY`, or with `?allowJump=KEY` in the API.',
   },
+  KONOR_ENGINE_NEEDS_FORCE: {
+    status: 409,
+    exit: 4,
+    retryable: false,
+    title: 'A selector removes a node that is in use, or an urgent change looks misspelled',
+    help: 'Nothing was changed. Correct the selector, the path or the key. If the change is intended, repeat it with `--force`, or with `?force=true` in the API.',
+  },
   KONOR_ENGINE_PLAN_MOVED: {
     status: 409,
     exit: 4,

@@ -19,7 +19,7 @@ import {
   mergeHeaders,
   mergeQuery,
   addManifestOptions,
-  withJumpCommand,
+  withWayOut,
 } from '../manifest-options.ts'
 import type { CliCommand } from '../cli-command.ts'
 import {
@@ -84,12 +84,12 @@ export function declareApply(program: CliCommand): void {
         ...manifestQuery(options),
       }
       if (options.dryRun === true) {
-        await withJumpCommand(options, dryRun(session, body, { ...query, dryRun: true }))
+        await withWayOut(options, dryRun(session, body, { ...query, dryRun: true }))
         return session.io.note(
           'dry run: nothing was changed. Apply this exact plan with: konor apply -f … --plan DIGEST',
         )
       }
-      const job = await withJumpCommand(
+      const job = await withWayOut(
         options,
         client.write<JobView | RequestView>('POST', '/api/v1/apply', {
           body,

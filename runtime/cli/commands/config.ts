@@ -23,6 +23,7 @@ import {
   ignoreRequestsOption,
   type QueueFlags,
   supersedeOption,
+  forceUrgentOption,
   urgentOption,
   urgentQuery,
 } from '../queue-options.ts'
@@ -35,14 +36,14 @@ import { previewUndo } from '../preview-undo.ts'
 import { versionText } from '../../lib/text/version-text.ts'
 import { breakGlass, breakGlassOption } from '../break-glass.ts'
 import { allowJumpOption } from '../allow-jump.ts'
-import type { JumpOptions } from '../../core/contract/writes.ts'
+import type { Confirmations } from '../../core/contract/writes.ts'
 
 interface ReadOptions {
   readonly at?: string
   readonly reveal?: boolean
 }
 
-interface WriteOptions extends QueueFlags, JumpOptions {
+interface WriteOptions extends QueueFlags, Confirmations {
   readonly breakGlass?: boolean
   readonly wait?: boolean
   readonly dryRun?: boolean
@@ -144,6 +145,7 @@ function declareWrites(config: CliCommand): void {
     .option('--from <version>', 'base the change on this version when groups run different versions')
     .addOption(supersedeOption())
     .addOption(urgentOption())
+    .addOption(forceUrgentOption())
     .addOption(ignoreRequestsOption())
     .addOption(breakGlassOption())
     .addOption(allowJumpOption())
@@ -182,6 +184,7 @@ function declareWrites(config: CliCommand): void {
     .option('--from <version>', 'base the change on this version when groups run different versions')
     .addOption(supersedeOption())
     .addOption(urgentOption())
+    .addOption(forceUrgentOption())
     .addOption(ignoreRequestsOption())
     .addOption(breakGlassOption())
     .addOption(allowJumpOption())
@@ -284,7 +287,7 @@ async function change(session: Session, edit: Edit, options: WriteOptions): Prom
     throw usageError('--break-glass requires --urgent, and --message with the reason')
   const urgent = urgentQuery(session, options)
   const client = session.client()
-  const { ifVersion, from, supersede, ignoreRequests, allowJump } = options
+  const { ifVersion, from, supersede, ignoreRequests, allowJump, force } = options
   for (const [flag, version] of Object.entries({ '--if-version': ifVersion, '--from': from }))
     if (version !== undefined) versionIn(flag, version)
   if (options.string !== true)
@@ -297,14 +300,14 @@ async function change(session: Session, edit: Edit, options: WriteOptions): Prom
     }
   const write = {
     body: jsonBody({ set, remove, seal, unseal }),
-    query: { from, supersede, ignoreRequests, allowJump, ...urgent },
+    query: { from, supersede, ignoreRequests, allowJump, force, ...urgent },
     ...(ifVersion === undefined ? {} : { headers: { 'if-match': `"${ifVersion}"` } }),
   }
   if (options.dryRun === true) return previewEdit(session, edit, write)
   const report = await watchEdit(session, client, edit)
   const job =
     options.breakGlass === true
-      ? await breakGlass(session, client, edit, from)
+      ? await breakGlass(session, client, edit, { from, force })
       : await client.write<JobView>('PATCH', configRoute(path), write)
   await report(job)
   printWarnings(session.io, job)

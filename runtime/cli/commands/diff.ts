@@ -10,12 +10,7 @@ import { fileOption, manifestBody } from '../manifest-files.ts'
 import { renderDiff, renderFleetDiff } from '../output/render-diff.ts'
 import type { Session } from '../session.ts'
 import { printWarnings } from '../cli-io.ts'
-import {
-  type ManifestFlags,
-  manifestQuery,
-  addManifestOptions,
-  withJumpCommand,
-} from '../manifest-options.ts'
+import { type ManifestFlags, manifestQuery, addManifestOptions, withWayOut } from '../manifest-options.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
 import { fetchDiff } from '../client/fetch-diff.ts'
@@ -46,7 +41,7 @@ export function declareDiff(program: CliCommand): void {
       }
       if (options.file === undefined) return diffFleet(session)
       const body = await manifestBody(options, session.io)
-      const { diff, obstacle } = await withJumpCommand(
+      const { diff, obstacle } = await withWayOut(
         { ...options, request: true },
         fetchDiff(session.client(body), body, query),
       )

@@ -3,12 +3,7 @@ import { fetchDiff } from '../client/fetch-diff.ts'
 import { fileOption, manifestBody } from '../manifest-files.ts'
 import { renderPlan, printPlanEffects } from '../output/plan-text.ts'
 import { printWarnings } from '../cli-io.ts'
-import {
-  type ManifestFlags,
-  manifestQuery,
-  addManifestOptions,
-  withJumpCommand,
-} from '../manifest-options.ts'
+import { type ManifestFlags, manifestQuery, addManifestOptions, withWayOut } from '../manifest-options.ts'
 import type { CliCommand } from '../cli-command.ts'
 
 export function declarePlan(program: CliCommand): void {
@@ -27,7 +22,7 @@ export function declarePlan(program: CliCommand): void {
       const body = await manifestBody(options, session.io)
       const query = manifestQuery(options)
       const client = session.client(body)
-      const plan = await withJumpCommand(
+      const plan = await withWayOut(
         { ...options, request: true },
         client.write<PlanView>('POST', '/api/v1/plan', { body, query }),
       )

@@ -14,7 +14,7 @@ import { printWarnings } from '../cli-io.ts'
 import { typedEntries, versionIn } from '../typed-entries.ts'
 import { renderEvidence } from '../output/evidence-text.ts'
 import type { CliCommand } from '../cli-command.ts'
-import { type QueueFlags, urgentOption, urgentQuery } from '../queue-options.ts'
+import { forceUrgentOption, type QueueFlags, urgentOption, urgentQuery } from '../queue-options.ts'
 import { repeated, usageError } from '../arguments.ts'
 import { addMergeOptions, type ManifestFlags, manifestQuery, mergeHeaders } from '../manifest-options.ts'
 
@@ -69,13 +69,11 @@ function declareCreate(request: CliCommand): void {
       const { title, submit } = options
       const query = manifestQuery(options)
       const body = { title, submit, ...(await contentOf(path, entries, options)) }
-      const made = await session
-        .client()
-        .write<RequestView>('POST', '/api/v1/requests', {
-          body: jsonBody(body),
-          query,
-          headers: mergeHeaders(options),
-        })
+      const made = await session.client().write<RequestView>('POST', '/api/v1/requests', {
+        body: jsonBody(body),
+        query,
+        headers: mergeHeaders(options),
+      })
       await session.print(printableItem(made, requestColumns, `request/${made.id}`))
       printWarnings(session.io, made)
       printNextStep(session, made)
@@ -184,6 +182,7 @@ function renderRequest(
     ...approvals.map(({ by, at }) => `approved by ${by} at ${at}`),
     ...(reason === undefined ? [] : [`reason: ${reason}`]),
     ...(found.allowJump ?? []).map(key => `allows a jump in the size of ${key}`),
+    ...(found.force ? ['allows a selector to remove nodes on which processes run'] : []),
     ...problems.map(({ pointer = '', message }) => `problem: ${pointer} ${message}`),
     ...(job === undefined ? [] : [`published by job/${job}`]),
   ]
@@ -243,6 +242,7 @@ async function digestOf(client: Client, id: string): Promise<{ readonly digest?:
 interface PublishFlags extends Pick<QueueFlags, 'urgent'> {
   readonly reason?: string
   readonly breakGlass?: string
+  readonly force?: boolean
   readonly wait?: boolean
 }
 
@@ -264,6 +264,7 @@ function declarePublish(request: CliCommand): void {
       emergencyReason,
     )
     .addOption(urgentOption())
+    .addOption(forceUrgentOption())
     .option('--wait', 'wait for the job to finish')
     .example('konor request publish ID --wait', 'Publish a request and wait for the rollout')
     .example(
@@ -271,8 +272,8 @@ function declarePublish(request: CliCommand): void {
       'Skip approvals, soak times and waves in an emergency',
     )
     .next('konor rollout status GROUP.')
-    .run(async (session, id: string, { reason, breakGlass, wait, ...flags }: PublishFlags) => {
-      const query = urgentQuery(session, flags)
+    .run(async (session, id: string, { reason, breakGlass, wait, force, ...flags }: PublishFlags) => {
+      const query = { ...urgentQuery(session, flags), force }
       const client = session.client()
       const body = jsonBody({ reason, breakGlass })
       const before = breakGlass === undefined ? undefined : await client.get<RequestView>(route(id))

@@ -73,7 +73,8 @@ export const requestSchema = object(
     keepEdits: { ...boolean, description: 'whether the manifests keep edits' },
     skipRejected: { ...boolean, description: 'whether the manifests leave rejected values out' },
     redeliver: text('the job whose undone or stopped values the manifests deliver again'),
-    allowJump: array(text('a key whose size may change by more than its schema allows')),
+    allowJump: array(text('a key that may become empty, stop parsing, or jump in size')),
+    force: { ...boolean, description: 'whether a selector may remove nodes on which processes run' },
     evidence: {
       ...evidenceSchema,
       description: 'for a promotion, where its values ran. Editing the request removes it',

@@ -33,7 +33,7 @@ export interface DeclarationWrites {
   preview(
     sources: readonly ManifestSource[],
     caller: Caller,
-    options?: Pick<ApplyOptions, 'prune' | 'request' | 'allowJump'> & MergeOptions,
+    options?: Pick<ApplyOptions, 'prune' | 'request' | keyof Confirmations> & MergeOptions,
   ): Promise<ManifestPreview>
   changeEntries(change: EntryChange, caller: Caller): Promise<JobView>
   /** Returns what `changeEntries` would change now, or throws the same errors. Writes nothing. */
@@ -184,6 +184,7 @@ export interface RequestWrites {
       readonly breakGlass?: string
       readonly review?: Digest
       readonly urgent?: boolean
+      readonly force?: boolean
     },
     caller: Caller,
   ): Promise<RequestView>
@@ -285,7 +286,7 @@ export interface OrderOptions extends OperationFlags {
   readonly urgent?: true
 }
 
-export interface ApplyOptions extends MergeOptions, JumpOptions {
+export interface ApplyOptions extends MergeOptions, Confirmations {
   /** For manifests that hold one Deployment. */
   readonly order?: OrderOptions
   /** Throws `KONOR_ENGINE_PLAN_MOVED` unless the compiled plan has this digest. */
@@ -306,8 +307,14 @@ export interface ApplyOptions extends MergeOptions, JumpOptions {
 }
 
 export interface JumpOptions {
-  /** The keys that may exceed their `x-confman-max-change`. A path stands for the number of its ConfigSet's keys. */
+  /** The keys that may become empty, stop parsing or exceed their `x-confman-max-change`. A path stands for the number of its ConfigSet's keys. */
   readonly allowJump?: readonly string[] | undefined
+}
+
+/** What the caller confirms, although it looks like an accident. A request stores it. */
+export interface Confirmations extends JumpOptions {
+  /** A selector may remove nodes that run processes, and an urgent change may look misspelled. */
+  readonly force?: boolean | undefined
 }
 
 /** How manifests merge with what happened since they were last submitted. The other options need `keepEdits`. */
@@ -331,7 +338,7 @@ export interface PruneOptions {
 
 export type ImportedEntries = Pick<EntryChange, 'path' | 'set' | 'seal'>
 
-export interface EntryChange extends JumpOptions {
+export interface EntryChange extends Confirmations {
   readonly path: string
   readonly set: Readonly<Record<string, CborValue>>
   readonly remove: readonly string[]
@@ -355,7 +362,7 @@ export interface EntryChange extends JumpOptions {
 }
 
 /** The content of a change request: entry changes and manifests. */
-export interface RequestContent extends MergeOptions, JumpOptions {
+export interface RequestContent extends MergeOptions, Confirmations {
   readonly changes: readonly Pick<EntryChange, 'path' | 'set' | 'remove' | 'from' | 'seal' | 'unseal'>[]
   readonly sources: readonly ManifestSource[]
   /** Set by a promotion, for its only change. No route accepts it, so an edit removes it. */

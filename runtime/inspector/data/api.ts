@@ -38,6 +38,11 @@ export class Problem extends Error {
     this.job = code === 'KONOR_ENGINE_UNDO_CONFLICT' ? details?.job : undefined
   }
 
+  /** Whether central accepts the rejected change with `force=true`. */
+  get needsForce(): boolean {
+    return this.code === 'KONOR_ENGINE_NEEDS_FORCE'
+  }
+
   /** Whether central is unavailable, so that the same request may succeed later. */
   get isUnavailable(): boolean {
     return this.status === 0 || this.status >= 500

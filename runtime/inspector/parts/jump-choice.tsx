@@ -5,7 +5,7 @@ interface JumpChoiceProps {
   readonly setAllowed: (isAllowed: boolean) => void
 }
 
-/** Accepts a change that `x-confman-max-change` would reject. */
+/** Accepts a value that becomes empty, stops parsing or exceeds `x-confman-max-change`. */
 export function JumpChoice({ isAllowed, setAllowed }: JumpChoiceProps) {
   return (
     <p>
@@ -15,7 +15,7 @@ export function JumpChoice({ isAllowed, setAllowed }: JumpChoiceProps) {
           checked={isAllowed}
           onChange={event => setAllowed(event.currentTarget.checked)}
         />{' '}
-        Allow the jump: this change in size is intended
+        Allow the jump: this change is intended
       </label>
     </p>
   )

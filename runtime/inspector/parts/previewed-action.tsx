@@ -1,4 +1,4 @@
-import type { ComponentChildren } from 'preact'
+import type { ComponentChildren, ComponentProps } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { DiffView, JobView } from '../../core/contract/views.ts'
 import { Problem, problemOf, send, type Write } from '../data/api.ts'
@@ -6,6 +6,7 @@ import { createStore, type Store } from '../data/store.ts'
 import { Action, type ActionProps } from './action.tsx'
 import { EntryChanges } from './diff.tsx'
 import { WithWarnings } from './findings.tsx'
+import { ForceChoice } from './force-choice.tsx'
 import { GroupEffects } from './group-effects.tsx'
 import { ProblemNotice } from './panel.tsx'
 
@@ -28,7 +29,7 @@ interface PreviewedActionProps extends Omit<ActionProps, 'act' | 'isShown'> {
 
 /** An action whose dialog shows the effective change in each group. It can be confirmed only after a successful dry run. */
 export function PreviewedAction({
-  write,
+  write: given,
   isSecret,
   done,
   effect,
@@ -37,6 +38,8 @@ export function PreviewedAction({
   ...action
 }: PreviewedActionProps) {
   const [isShown] = useState(() => createStore(false))
+  const [isForced, setForced] = useState(false)
+  const write = isForced ? { ...given, query: { ...given.query, force: 'true' } } : given
   return (
     <Action
       {...action}
@@ -45,7 +48,7 @@ export function PreviewedAction({
         <>
           <p>{effect}</p>
           {warnings}
-          <Preview {...{ write, isSecret, isShown, fallback }} />
+          <Preview {...{ write, isSecret, isShown, fallback }} force={{ isForced, setForced }} />
         </>
       }
       act={async () => done(await sendWrite<JobView>(write))}
@@ -65,11 +68,15 @@ interface PreviewProps {
   readonly write: JobWrite
   readonly isSecret: PreviewedActionProps['isSecret']
   readonly isShown: Store<boolean>
+  /** Lets the user confirm a change that looks like an accident. The confirmation ends with the dialog. */
+  readonly force?: Pick<ComponentProps<typeof ForceChoice>, 'isForced' | 'setForced'>
 }
 
 /** Shows the dry run of a write. */
-export function Preview({ write, isSecret, isShown, fallback }: PreviewProps) {
+export function Preview({ write, isSecret, isShown, fallback, force }: PreviewProps) {
   const [found, setFound] = useState<DiffView | Problem>()
+  const [refusal, setRefusal] = useState<string>()
+  useEffect(() => () => force?.setForced(false), [])
   useEffect(() => {
     const closed = new AbortController()
     const query = { ...write.query, dryRun: 'true' }
@@ -78,22 +85,33 @@ export function Preview({ write, isSecret, isShown, fallback }: PreviewProps) {
         setFound(diff)
         isShown.set(true)
       },
-      (thrown: unknown) => setFound(problemOf(thrown)),
+      (thrown: unknown) => {
+        if (closed.signal.aborted) return
+        const problem = problemOf(thrown)
+        if (problem.needsForce) setRefusal(problem.message)
+        setFound(problem)
+      },
     )
     return () => {
       closed.abort()
       isShown.set(false)
     }
-  }, [])
+  }, [force?.isForced])
+  const choice = force && refusal !== undefined && <ForceChoice refusal={refusal} {...force} />
   if (found === undefined) return <p class="quiet">Loading…</p>
-  if (found instanceof Problem)
-    return (
-      <>
-        <ProblemNotice problem={found} />
-        {fallback}
-      </>
-    )
-  return <EffectiveChanges diff={found} isSecret={isSecret} />
+  return (
+    <>
+      {choice}
+      {found instanceof Problem ? (
+        <>
+          {!(choice && found.needsForce) && <ProblemNotice problem={found} />}
+          {fallback}
+        </>
+      ) : (
+        <EffectiveChanges diff={found} isSecret={isSecret} />
+      )}
+    </>
+  )
 }
 
 function EffectiveChanges({

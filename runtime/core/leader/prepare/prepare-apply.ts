@@ -41,7 +41,8 @@ import { refuseBadOrder } from './delivery/group-order.ts'
 import { refuseChangedSpec } from './versions/declared-spec.ts'
 import { prunedManifests, prunedSets } from './manifests/pruned-sets.ts'
 import { declareInput } from '../input-of.ts'
-import { misspelledKeyWarnings } from './checks/misspelled-keys.ts'
+import { misspelledKeys } from './checks/misspellings.ts'
+import { refuseAccidents } from './checks/likely-accidents.ts'
 import { refuseJumps } from './checks/max-change.ts'
 import { validateValues, type Violations } from './checks/validate-values.ts'
 import { type LaterWarnings, onPresentState } from './checks/later-warnings.ts'
@@ -367,6 +368,7 @@ function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): Vio
     versions.changedPaths,
     job.immediate,
   )
+  refuseAccidents(view, apply, versions.changedPaths, compiled)
   // No policy judges an undo, and an urgent change has no waves.
   const inWaves = job.immediate === undefined ? compiled.groupPlans : []
   refuseUnkeptEdits(preparation, apply.merges, job.scope, request.options.supersede === true)
@@ -388,7 +390,9 @@ function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): Vio
         )
       : []),
     ...(job.immediate === 'urgent'
-      ? misspelledKeyWarnings(compiled.explanations, readerOf(view, principal))
+      ? misspelledKeys(compiled.explanations, readerOf(view, principal)).map(
+          ({ key, meant }) => `${key} is a new key (did you mean "${meant}"?)`,
+        )
       : []),
     ...pauseWarnings(preparation, principal, steps.groups),
     ...(isUndo ? [] : weakerPolicyWarnings(preparation, principal, declared, compiled)),

@@ -7193,8 +7193,11 @@ type Request struct {
 			Keys []string `json:"keys"`
 		} `json:"items"`
 	} `json:"evidence,omitempty"`
-	ID  string  `json:"id"`
-	Job *string `json:"job,omitempty"`
+
+	// Force whether a selector may remove nodes on which processes run
+	Force *bool   `json:"force,omitempty"`
+	ID    string  `json:"id"`
+	Job   *string `json:"job,omitempty"`
 
 	// KeepEdits whether the manifests keep edits
 	KeepEdits *bool `json:"keepEdits,omitempty"`
@@ -8133,8 +8136,11 @@ type PostApplyParams struct {
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
 	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
 
-	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	// AllowJump accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
+	// Force accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled
+	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
 	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
 	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
@@ -8683,8 +8689,11 @@ type PatchConfigPathListParams struct {
 	// IgnoreRequests the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group
 	IgnoreRequests *bool `form:"ignoreRequests,omitempty" json:"ignoreRequests,omitempty"`
 
-	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	// AllowJump accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
+	// Force accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled
+	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
@@ -8725,8 +8734,11 @@ type DeleteConfigPathKeyParams struct {
 	// IgnoreRequests the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group
 	IgnoreRequests *bool `form:"ignoreRequests,omitempty" json:"ignoreRequests,omitempty"`
 
-	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	// AllowJump accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
+	// Force accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled
+	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
@@ -8788,8 +8800,11 @@ type PutConfigPathKeyParams struct {
 	// IgnoreRequests the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group
 	IgnoreRequests *bool `form:"ignoreRequests,omitempty" json:"ignoreRequests,omitempty"`
 
-	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	// AllowJump accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
+	// Force accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled
+	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
 	Prefer *string `json:"Prefer,omitempty"`
@@ -9097,8 +9112,11 @@ type PostDiffParams struct {
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
 	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
 
-	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	// AllowJump accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
+	// Force accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled
+	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -9688,7 +9706,7 @@ type PostImportParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	// AllowJump accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
@@ -10261,8 +10279,11 @@ type PostPlanParams struct {
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
 	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
 
-	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	// AllowJump accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
+	// Force accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled
+	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -10369,7 +10390,7 @@ type PostPromotionsParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	// AllowJump accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires. With `keep-edits=default`, `keepEdits=true` counts as omitted.
@@ -10393,7 +10414,7 @@ type PostPromotionsPreviewParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	// AllowJump accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
@@ -10555,8 +10576,11 @@ type PostRequestsParams struct {
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
 	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
 
-	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	// AllowJump accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
+	// Force accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled
+	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -10585,8 +10609,11 @@ type PostRequestsPreviewParams struct {
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
 	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
 
-	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	// AllowJump accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
+	// Force accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled
+	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -10627,8 +10654,11 @@ type PutRequestsIDParams struct {
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
 	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
 
-	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	// AllowJump accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable)
 	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
+	// Force accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled
+	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -10689,6 +10719,9 @@ type PostRequestsIDPublishParams struct {
 
 	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
 	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
+
+	// Force accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled
+	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -19533,6 +19566,18 @@ func NewPostApplyRequestWithBody(server string, params *PostApplyParams, content
 
 		}
 
+		if params.Force != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "force", *params.Force, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Urgent != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "urgent", *params.Urgent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -22885,6 +22930,18 @@ func NewPatchConfigPathListRequestWithBody(server string, path string, params *P
 
 		}
 
+		if params.Force != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "force", *params.Force, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -23088,6 +23145,18 @@ func NewDeleteConfigPathKeyRequest(server string, path string, key string, param
 		if params.AllowJump != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Force != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "force", *params.Force, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -23440,6 +23509,18 @@ func NewPutConfigPathKeyRequestWithBody(server string, path string, key string, 
 		if params.AllowJump != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Force != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "force", *params.Force, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -25203,6 +25284,18 @@ func NewPostDiffRequestWithBody(server string, params *PostDiffParams, contentTy
 		if params.AllowJump != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Force != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "force", *params.Force, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -32343,6 +32436,18 @@ func NewPostPlanRequestWithBody(server string, params *PostPlanParams, contentTy
 
 		}
 
+		if params.Force != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "force", *params.Force, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -34146,6 +34251,18 @@ func NewPostRequestsRequestWithBody(server string, params *PostRequestsParams, c
 
 		}
 
+		if params.Force != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "force", *params.Force, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -34301,6 +34418,18 @@ func NewPostRequestsPreviewRequestWithBody(server string, params *PostRequestsPr
 		if params.AllowJump != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Force != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "force", *params.Force, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -34557,6 +34686,18 @@ func NewPutRequestsIDRequestWithBody(server string, id string, params *PutReques
 		if params.AllowJump != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Force != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "force", *params.Force, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -34973,6 +35114,18 @@ func NewPostRequestsIDPublishRequestWithBody(server string, id string, params *P
 		if params.Urgent != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "urgent", *params.Urgent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Force != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "force", *params.Force, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

@@ -126,6 +126,7 @@ export function RequestPage({ id }: { readonly id: string }) {
           {found.allowJump !== undefined && (
             <p class="note warn">This request allows a jump in the size of {found.allowJump.join(', ')}.</p>
           )}
+          {found.force && <p class="note warn">This request may remove nodes on which processes run.</p>}
           {found.problems.map(({ pointer = '', message }) => (
             <p class="note bad" key={`${pointer}${message}`}>
               {pointer} {message}

@@ -5,6 +5,7 @@ import type { JobView } from '../../../core/contract/views.ts'
 import { navigate } from '../../app/route.ts'
 import { getJson, Problem, send } from '../../data/api.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
+import { ForceChoice } from '../../parts/force-choice.tsx'
 import { Field, Form, SecretText } from '../../parts/form.tsx'
 import { plural } from '../../parts/format-text.ts'
 import { fieldChanges, redactedDocument, type Declared } from './documents.ts'
@@ -14,6 +15,9 @@ import { FocusedHeading } from '../../parts/panel.tsx'
 
 /** Longer changes are collapsed, so that the button below them stays in view. */
 const COLLAPSE_ABOVE_CHARACTERS = 600
+const FORCE = { force: 'true' }
+
+type Query = Readonly<Record<string, string>>
 
 interface ResourceFormProps {
   readonly document: Declared
@@ -37,6 +41,8 @@ interface Reviewed {
   readonly of: string
   readonly diff: DiffView
   readonly needsRequest: boolean
+  /** Why central refuses the document without `force`. */
+  readonly refusal?: string
 }
 
 /** A form for a resource, next to its YAML. */
@@ -67,17 +73,11 @@ export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
   const discard = base === undefined || isSame || yaml !== undefined ? undefined : props.done
   const review = async (): Promise<void> => {
     await assertNameIsFree(props)
-    try {
-      const { diff } = await sendApply<{ readonly diff: DiffView }>(props, { dryRun: 'true' })
-      setReviewed({ of, diff, needsRequest: false })
-    } catch (thrown) {
-      if (!(thrown instanceof Problem) || !thrown.needsRequest) throw thrown
-      const body = { documents: yaml ?? [document] }
-      const { diff } = await send<{ readonly diff: DiffView }>('POST', '/requests/preview?keepEdits=false', {
-        body,
-      })
-      setReviewed({ of, diff, needsRequest: true })
-    }
+    const found = await dryRun(props, {}).catch(async (thrown: unknown) => {
+      if (!(thrown instanceof Problem) || !thrown.needsForce) throw thrown
+      return { ...(await dryRun(props, FORCE)), refusal: thrown.message }
+    })
+    setReviewed({ of, ...found })
   }
   return {
     form: (
@@ -94,14 +94,34 @@ export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
   }
 }
 
+async function dryRun(
+  props: ResourceFormProps,
+  query: Query,
+): Promise<Pick<Reviewed, 'diff' | 'needsRequest'>> {
+  try {
+    const { diff } = await sendApply<{ readonly diff: DiffView }>(props, { ...query, dryRun: 'true' })
+    return { diff, needsRequest: false }
+  } catch (thrown) {
+    if (!(thrown instanceof Problem) || !thrown.needsRequest) throw thrown
+    const body = { documents: props.yaml ?? [props.document] }
+    const { diff } = await send<{ readonly diff: DiffView }>('POST', `/requests/preview?${searchOf(query)}`, {
+      body,
+    })
+    return { diff, needsRequest: true }
+  }
+}
+
+function searchOf(query: Query): string {
+  return new URLSearchParams({ ...query, keepEdits: 'false' }).toString()
+}
+
 function sendApply<Answer>(
   { document, yaml, base }: ResourceFormProps,
-  query: Readonly<Record<string, string>>,
+  query: Query,
   message = '',
 ): Promise<Answer> {
-  const search = new URLSearchParams({
+  const search = searchOf({
     ...query,
-    keepEdits: 'false',
     ...(base?.specDigest && { ifSpec: base.specDigest }),
   })
   return send('POST', `/apply?${search}`, {
@@ -111,15 +131,20 @@ function sendApply<Answer>(
 }
 
 function Review(props: ResourceFormProps & Reviewed) {
-  const { document, yaml, base, href, effect, missingInput, done, diff, needsRequest } = props
+  const { document, yaml, base, href, effect, done, diff, needsRequest, refusal } = props
+  const [isForced, setForced] = useState(false)
+  const isUnconfirmed = refusal !== undefined && !isForced
+  const missingInput =
+    props.missingInput ?? (isUnconfirmed ? 'confirm that this change is intended' : undefined)
+  const query = isForced ? FORCE : {}
   const [message, setMessage] = useState('')
   const apply = async (): Promise<void> => {
     // An apply overwrites an existing resource, and another user may have taken the name since the review.
     await assertNameIsFree(props)
     const body = { title: message, documents: yaml ?? [document], ifSpec: base?.specDigest, submit: true }
     const { id } = needsRequest
-      ? await send<JobView>('POST', '/requests?keepEdits=false', { body })
-      : await sendApply<JobView>(props, {}, message)
+      ? await send<JobView>('POST', `/requests?${searchOf(query)}`, { body })
+      : await sendApply<JobView>(props, query, message)
     done()
     navigate(needsRequest ? `/requests/${id}` : href)
     window.scrollTo(0, 0)
@@ -152,6 +177,7 @@ function Review(props: ResourceFormProps & Reviewed) {
             </details>
           ))}
           <WithWarnings of={diff} />
+          {refusal !== undefined && <ForceChoice {...{ refusal, isForced, setForced }} />}
         </div>
         <Field
           label="Message"

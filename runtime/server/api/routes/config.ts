@@ -18,6 +18,7 @@ import {
   jobResponses,
   supersedeQuery,
   allowJumpQuery,
+  forceChangeQuery,
   ignoreRequestsQuery,
   urgentQuery,
   pageQuery,
@@ -51,6 +52,7 @@ const editQuery = {
   ...urgentQuery,
   ...ignoreRequestsQuery,
   ...allowJumpQuery,
+  ...forceChangeQuery,
 }
 const revealQuery = {
   reveal: {

@@ -18,6 +18,7 @@ import { mergeOptionsOf } from '../merge-options.ts'
 import { acceptManifestBodies, type ManifestBody } from '../parse-request.ts'
 import {
   allowJumpQuery,
+  forceChangeQuery,
   jobResponses,
   keepEditsQuery,
   query,
@@ -26,7 +27,7 @@ import {
   urgentQuery,
   addRoute,
 } from '../schemas/route-schema.ts'
-import type { ApplyOptions, JumpOptions, MergeOptions } from '../../../core/contract/writes.ts'
+import type { ApplyOptions, Confirmations, MergeOptions } from '../../../core/contract/writes.ts'
 import { dryRunSchema } from '../../../core/contract/diff-views.ts'
 import { ifSpec } from '../../../core/contract/document-views.ts'
 import { fleetDiffSchema } from '../../../core/contract/fleet-views.ts'
@@ -37,7 +38,7 @@ import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor
 import { withoutHiddenGroups } from '../../../core/governance/hidden-groups.ts'
 import { sendProblem } from '../error-handler.ts'
 
-interface ManifestQuery extends MergeOptions, JumpOptions {
+interface ManifestQuery extends MergeOptions, Confirmations {
   readonly prune?: string
   readonly forcePrune?: boolean
 }
@@ -67,14 +68,19 @@ const manifestQuery = {
   forcePrune: { ...boolean, description: 'prune even if more than half of these ConfigSets are deleted' },
   ...keepEditsQuery,
   ...allowJumpQuery,
+  ...forceChangeQuery,
 }
 
 function manifestOptions(
   request: FastifyRequest<{ Querystring: ManifestQuery }>,
   specDigest?: string,
-): Pick<ApplyOptions, 'prune' | 'allowJump'> & MergeOptions {
-  const { prune: prefix, forcePrune = false, allowJump } = request.query
-  const merge = { ...mergeOptionsOf(request, specDigest), ...(allowJump && { allowJump }) }
+): Pick<ApplyOptions, 'prune'> & Confirmations & MergeOptions {
+  const { prune: prefix, forcePrune = false, allowJump, force } = request.query
+  const merge = {
+    ...mergeOptionsOf(request, specDigest),
+    ...(allowJump && { allowJump }),
+    ...(force && { force }),
+  }
   if (prefix === undefined) return merge
   if (prefix === '/' || isPath(prefix.replace(/\/$/, '')))
     return { ...merge, prune: { prefix, isForced: forcePrune } }

@@ -39,6 +39,7 @@ import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
 import {
   allowJumpQuery,
+  forceChangeQuery,
   keepEditsQuery,
   pageQuery,
   query,
@@ -77,7 +78,7 @@ const fields = {
   submit: boolean,
 }
 const body = closed({}, fields)
-const contentQuery = query({ ...keepEditsQuery, ...allowJumpQuery })
+const contentQuery = query({ ...keepEditsQuery, ...allowJumpQuery, ...forceChangeQuery })
 
 /** Routes for change requests: drafts, reviews, approvals and publishing. */
 export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -293,7 +294,7 @@ const STEPS: Readonly<Record<RequestStep, string>> = {
 }
 
 function publishRoute(app: FastifyInstance, context: ApiContext): void {
-  const force = {
+  const breakGlass = {
     ...reason,
     pattern: String.raw`\S`,
     description: "an admin's reason for skipping approvals",
@@ -303,14 +304,15 @@ function publishRoute(app: FastifyInstance, context: ApiContext): void {
     access: 'filtered-command',
     tag,
     summary: 'Publish an approved change request as a job',
-    query: query(urgentQuery),
+    query: query({ ...urgentQuery, ...forceChangeQuery }),
     params,
-    body: nullable(closed({}, { reason, review, breakGlass: force })),
+    body: nullable(closed({}, { reason, review, breakGlass })),
     answers: { 200: ref('Request') },
     async handler(request) {
       // Authorize first, because rejecting a premature publish would reveal the state of a hidden request.
       await readVisibleRequest(context, request, request.params.id)
-      const options = { ...request.body, ...(request.query.urgent === true && { urgent: true }) }
+      const { urgent = false, force = false } = request.query
+      const options = { ...request.body, urgent, force }
       return context.control.publishRequest(request.params.id, options, callerOf(request))
     },
   })

@@ -189,7 +189,16 @@ export const ignoreRequestsQuery = {
 export const allowJumpQuery = {
   allowJump: {
     ...array(text()),
-    description: "accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)",
+    description:
+      'accept that this key becomes empty, stops parsing, or exceeds `x-confman-max-change` (repeatable)',
+  },
+}
+
+export const forceChangeQuery = {
+  force: {
+    ...boolean,
+    description:
+      'accept a selector that removes nodes on which processes run, and an urgent change that reaches no group or looks misspelled',
   },
 }
 

@@ -53,7 +53,7 @@ async function requestView(
 ): Promise<RequestView> {
   const context = contextOf(record)
   const { id, title, authors, content, base, plan, needed, approvals, problems, reason, job } = context
-  const { changes, sources, evidence, pipeline, keepEdits, skipRejected, redeliver, allowJump } =
+  const { changes, sources, evidence, pipeline, keepEdits, skipRejected, redeliver, allowJump, force } =
     (await blobs.get(content)) as unknown as RequestContent
   return {
     id,
@@ -66,6 +66,7 @@ async function requestView(
     ...(skipRejected === true && { skipRejected }),
     ...(redeliver !== undefined && { redeliver }),
     ...(allowJump && { allowJump }),
+    ...(force && { force }),
     ...(evidence && { evidence }),
     ...(pipeline && { message: pipeline.message }),
     ...(context.successor !== undefined && { successor: context.successor }),

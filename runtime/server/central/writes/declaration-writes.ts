@@ -180,9 +180,15 @@ function stoppedWarnings(prepared: Prepared | undefined): readonly string[] {
 
 function entriesJob(context: WritesContext, change: EntryChange, caller: Caller) {
   refuseInvalidEntries(change.set)
-  const { supersede = false, urgent = false, ignoreRequests = false, isRollback, allowJump } = change
+  const { supersede = false, urgent = false, ignoreRequests = false, isRollback, allowJump, force } = change
   const action = isRollback === true ? ROLLBACK_ACTION : 'config.change'
-  const submission = jobRequest(context, caller, action, { supersede, urgent, ignoreRequests, allowJump })
+  const submission = jobRequest(context, caller, action, {
+    supersede,
+    urgent,
+    ignoreRequests,
+    allowJump,
+    force,
+  })
   const prepare = (preparation: Preparation): Sliced<PreparedApply> =>
     isRollback === true
       ? asSliced(prepareConfigUndo(preparation, submission, change))

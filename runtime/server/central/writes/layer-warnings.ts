@@ -12,7 +12,8 @@ import { readerOf } from '../../../core/governance/reader.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
 import { hiddenChangeWarnings } from './hidden-changes.ts'
-import { nearMatchWarnings, removalWarnings } from './usage-warnings.ts'
+import { misspelledPath } from '../../../core/leader/prepare/checks/misspellings.ts'
+import { removalWarnings } from './removal-warnings.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { PlannedHead } from '../../../core/planner/plan.ts'
@@ -48,13 +49,14 @@ export function layerWarnings(
     head !== undefined &&
     head.digest !== null &&
     isFirstVersion(view, head)
+  const meant = isNewPath ? misspelledPath(view, head.path, reader) : undefined
   return [
     ...(from.warnings ?? []),
     ...hiddenChangeWarnings(from.compiled.explanations, seals, reader),
     ...hiddenEditWarnings(from, reader),
     ...mapWarnings(from, seals, reader),
     ...removalWarnings(from.compiled.explanations, reader),
-    ...(isNewPath ? nearMatchWarnings(view, head.path, reader) : []),
+    ...(meant === undefined ? [] : [`no group uses the new path ${head?.path}: did you mean ${meant}?`]),
   ]
 }
 

@@ -8,7 +8,7 @@ import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { isStarved } from '../../../core/manifest/time-limit.ts'
 import { refuseUndeclaredChecks } from '../../../monitoring/checks/named-checks.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import type { JumpOptions, MergeOptions, RequestContent } from '../../../core/contract/writes.ts'
+import type { Confirmations, MergeOptions, RequestContent } from '../../../core/contract/writes.ts'
 import { refuseTooLarge } from '../../../core/leader/fold-ahead.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { headOf } from '../../../core/leader/prepare/plan/compile-job.ts'
@@ -256,13 +256,15 @@ export function optionsOf({
   skipRejected,
   redeliver,
   allowJump,
-}: MergeOptions & JumpOptions): MergeOptions & JumpOptions {
+  force,
+}: MergeOptions & Confirmations): MergeOptions & Confirmations {
   return {
     ...(keepEdits && { keepEdits }),
     ...(keepsByDefault && { keepsByDefault }),
     ...(skipRejected && { skipRejected }),
     ...(redeliver && { redeliver }),
     ...(allowJump && { allowJump }),
+    ...(force && { force }),
   }
 }
 

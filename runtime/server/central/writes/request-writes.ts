@@ -109,9 +109,9 @@ export function requestWrites(context: WritesContext): RequestWrites {
         throw thrown
       })
     },
-    async publishRequest(id, { reason: why, breakGlass: force, urgent = false, review }, caller) {
-      const action = force === undefined ? 'request.publish' : 'request.break-glass'
-      const submission = jobRequest(context, caller, action, { urgent })
+    async publishRequest(id, { reason: why, breakGlass, urgent = false, force, review }, caller) {
+      const action = breakGlass === undefined ? 'request.publish' : 'request.break-glass'
+      const submission = jobRequest(context, caller, action, { urgent, force })
       const read = await readStored(context, id)
       let prepared: PreparedApply | undefined
       let job: JobView
@@ -121,7 +121,7 @@ export function requestWrites(context: WritesContext): RequestWrites {
           prepared = preparePublish(read, preparation, submission, {
             id,
             ...(why === undefined ? {} : { reason: why }),
-            ...(force === undefined ? {} : { force, isBreakGlass: true }),
+            ...(breakGlass === undefined ? {} : { force: breakGlass, isBreakGlass: true }),
           })
           return prepared
         })
@@ -132,7 +132,7 @@ export function requestWrites(context: WritesContext): RequestWrites {
       return withWarnings(await reads.request(id), [
         ...(job.warnings ?? []),
         ...layerWarnings(prepared?.from, context.leader, caller.principal),
-        ...(force !== undefined && !urgent && job.finishedAt === undefined ? [STILL_WAITS] : []),
+        ...(breakGlass !== undefined && !urgent && job.finishedAt === undefined ? [STILL_WAITS] : []),
       ])
     },
     requestDiff: (id, principal, review) => requestDiff(context, id, principal, review),

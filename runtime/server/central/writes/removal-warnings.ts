@@ -1,20 +1,10 @@
 import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
-import { contextOf } from '../../../core/kernel/actor-record.ts'
-import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { planWidthOf } from '../../../core/leader/state-queries.ts'
-import { editDistance } from '../../../core/manifest/nearest-name.ts'
 import type { GroupExplanation } from '../../../core/planner/planning.ts'
 import { formatNames } from '../../../lib/text/format-names.ts'
 
 const WARNINGS_MAX = 20
 const NAMED_MAX = 10
-/** A near match differs in at most this many characters. */
-const TYPOS_MAX = 2
-/** Maximum number of paths that are compared with a new one. */
-const COMPARED_MAX = 2_000
-/** The typos lie within this many characters. The cost of a comparison is quadratic in this length. */
-const TYPO_SPAN_MAX = 32
 
 /** Names the groups in which no layer sets a removed key any more. */
 export function removalWarnings(
@@ -80,31 +70,4 @@ function removedFromReadable(
   return [...new Set(removed)]
     .filter(key => !common.some(({ entries }) => Object.hasOwn(entries, key)))
     .sort()
-}
-
-/** For a path that no group uses, suggests the most similar path that a group does use. */
-export function nearMatchWarnings(view: StateView, path: string, reader: Reader): readonly string[] {
-  const isUsed = (one: string): boolean => planWidthOf(view, one).count > 0
-  // Any two short paths are similar.
-  const typosMax = Math.min(TYPOS_MAX, Math.floor(path.length / 4))
-  if (isUsed(path)) return []
-  const [nearest] = view
-    .list('configset')
-    .map(record => contextOf(record).path)
-    .filter(one => Math.abs(one.length - path.length) <= typosMax && isUsed(one) && reader.may('viewer', one))
-    .slice(0, COMPARED_MAX)
-    .map(one => ({ path: one, typos: typosBetween(path, one) }))
-    .filter(({ typos }) => typos <= typosMax)
-    .sort((a, b) => a.typos - b.typos)
-  return nearest === undefined ? [] : [`no group uses the new path ${path}: did you mean ${nearest.path}?`]
-}
-
-/** Compares only the part between the common start and the common end. */
-function typosBetween(a: string, b: string): number {
-  const shorter = Math.min(a.length, b.length)
-  let [start, end] = [0, 0]
-  while (start < shorter && a[start] === b[start]) start++
-  while (start + end < shorter && a[a.length - 1 - end] === b[b.length - 1 - end]) end++
-  if (Math.max(a.length, b.length) - start - end > TYPO_SPAN_MAX) return Infinity
-  return editDistance(a.slice(start, a.length - end), b.slice(start, b.length - end))
 }
