@@ -405,7 +405,7 @@ export class SupervisedCommand {
     this.#signaledMs = -Infinity
     const killed =
       running.exceededGrace && hasServed
-        ? `${command[0]} did not stop within ${Math.round(leftMs / 100) / 10} s of ${stopSignal} and was killed with SIGKILL: increase --grace, or use a different --stop-signal`
+        ? `${command[0]} did not stop within ${Math.round(leftMs / 10) / 100} s of ${stopSignal} and was killed with SIGKILL: increase --grace, or use a different --stop-signal`
         : undefined
     if (killed !== undefined) warn(killed)
     onStopped?.(killed)
