@@ -46,6 +46,7 @@ const TESTS = [
   ],
   ['partitions', 'simulations/end-to-end/partitions', 'leader-unreachable*'],
   ['upgrades', 'simulations/end-to-end/upgrades'],
+  ['upgrades', 'simulations/end-to-end/running-upgrade'],
   ['restore', 'runtime/cli/second-central', 'a frozen takeover*'],
   ['guarded', 'simulations/end-to-end/metric-recipes'],
   ['guarded', 'simulations/end-to-end/failed-requests'],

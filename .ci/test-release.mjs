@@ -1,5 +1,5 @@
 // Runs an earlier release's end-to-end and SDK tests, unchanged, against this checkout's programs and libraries.
-// It also tests the downgrade to that release.
+// It also tests the upgrade of a running cluster of that release, and the downgrade to it.
 // Arguments after the commit select runs, as in `.ci/test-full.mjs`.
 //
 //   source .ci/tools.sh && npm run build && node .ci/test-release.mjs COMMIT [--resume] [--failed] [PREFIX…]
@@ -56,12 +56,19 @@ if (release === undefined) {
 const record = openRunRecord(resolve('test-release.log'), selection)
 const folder = buildRelease(release, 'mixed')
 
-const downgrades = record.select([{ name: 'downgrade' }]).map(run => {
-  const main = join(buildRelease(release), 'build/runtime/cli/main.js')
-  const flags = ['--timeout=20m', '--match=a downgrade*', '--', main]
-  return { ...run, command: avaCommand('runtime/cli/second-central.long.test.js', flags) }
-})
-await runQueue(downgrades, 1, record.add)
+const moves = record
+  .select([
+    { name: 'upgrade', file: 'simulations/end-to-end/running-upgrade', title: 'an upgrade*' },
+    { name: 'downgrade', file: 'runtime/cli/second-central', title: 'a downgrade*' },
+  ])
+  .map(({ name, file, title }) => {
+    const main = join(buildRelease(release), 'build/runtime/cli/main.js')
+    return {
+      name,
+      command: avaCommand(`${file}.long.test.js`, ['--timeout=20m', `--match=${title}`, '--', main]),
+    }
+  })
+await runQueue(moves, 1, record.add)
 
 replaceProduct(folder)
 process.chdir(folder)

@@ -62,10 +62,11 @@ export async function startCluster(t: TeardownContext) {
     name: string,
     token?: string,
     flags: readonly string[] = [],
+    main = KONOR_MAIN,
   ): Promise<ChildProgram> => {
     const own = ['--data', name, '--socket', join(home, `${name}.sock`), '--name', name]
     const tokens = token === undefined ? [] : ['--token', token]
-    const started = spawnKonor(t, ['agent', ...own, ...tokens, ...flags, '-o', 'jsonl'], { cwd: home })
+    const started = spawnKonor(t, ['agent', ...own, ...tokens, ...flags, '-o', 'jsonl'], { cwd: home, main })
     await started.waitForOutput(/"socketPath"/)
     return started
   }
