@@ -18,7 +18,7 @@ const SCHEMA =
   'Schema /schemas/shop { schema: { x-confman-max-change: 50%, additionalProperties: { x-confman-max-change: 25% } } }'
 
 const lines = (length: number): string => 'deny\n'.repeat(length)
-const printedIn = (text: string): string => /by hand, run `(.*?)`/.exec(text)?.[1] ?? 'false'
+const printedIn = (text: string): string => /intended, run `(.*?)`/.exec(text)?.[1] ?? 'false'
 const namespace = (approvals: number): string =>
   `Namespace /shop { schema: /schemas/shop, approvals: ${approvals}, roles: { admin: [ci, leads] } }`
 

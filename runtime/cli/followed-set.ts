@@ -79,7 +79,7 @@ export function followedSet(session: Pick<Session, 'clientFor'>, group: string, 
           const command = jumpCommand(original, change, jumps)
           return {
             is: 'refused',
-            why: `${(thrown as Error).message}. To make this jump by hand, run \`${command}\``,
+            why: `${(thrown as Error).message}. If this is intended, run \`${command}\``,
           }
         }, answerTo)
         return { ...refusal, isOutcomeUnknown }

@@ -82,11 +82,11 @@ test('a removal warns where the key disappears, and a misspelled path gets a sug
   }
 })
 
-test('an urgent change warns about a new key that resembles an existing one', async t => {
+test('an urgent change with other effects warns about a new key that resembles an existing one', async t => {
   const { konor } = await startShop(t)
   const urgent = async (entry: string) => (await konor(`config set ${entry} --urgent --message INC-1`)).err
-  t.regex(await urgent('/shop/prod hots=off --dry-run'), /hots is a new key \(did you mean "host"\?\)/)
-  t.regex(await urgent('/shop/base pol=0 --wait'), /pol is a new key \(did you mean "pool"\?\)/)
+  t.regex(await urgent('/shop/prod hots=off pool=1 --dry-run'), /hots is a new key \(did you mean "host"\?\)/)
+  t.regex(await urgent('/shop/base pol=0 host=b --wait'), /pol is a new key \(did you mean "pool"\?\)/)
   for (const entry of ['/shop/prod host=off', '/shop/base checkout=false'])
     t.notRegex(await urgent(`${entry} --wait`), /did you mean/)
   t.notRegex((await konor('config set /shop/base host2=spare --wait')).err, /did you mean/)

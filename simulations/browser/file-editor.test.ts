@@ -80,7 +80,7 @@ const reviewsACutFile: Scenario = async (t, { ben, person, page }) => {
   ]
   await ben('PUT', 'config/edge/blocklist.json', { value })
   const changes = [{ path: '/edge', set: { 'blocklist.json': '"host",' } }]
-  const { body } = await ben('POST', 'requests', { changes, submit: true })
+  const { body } = await ben('POST', 'requests?allowJump=blocklist.json', { changes, submit: true })
   await person.goTo(`/requests/${body.id}`)
   for (const warning of warnings) await person.waitForText(warning)
 
@@ -88,6 +88,7 @@ const reviewsACutFile: Scenario = async (t, { ben, person, page }) => {
   await person.openEditor('blocklist.json')
   await press(page, 'Control+a')
   await page.keyboard.type('host')
+  await page.getByLabel('Allow the jump').check()
   for (const warning of warnings) await person.waitForText(warning)
   t.regex(await person.clickAndConfirm('Apply'), /shrinks from 4,120 lines to 1/)
 }

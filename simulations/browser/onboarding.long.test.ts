@@ -66,7 +66,11 @@ const findsHiddenSections: Scenario = async (t, { ben, person, page }) => {
   await heading('Sources')
   t.notRegex(await sidebar.innerText(), /Catalog/)
 
-  const offer = await ben('POST', 'apply', manifests('Offer note { engines: [{ script: /note }] }'))
+  const offer = await ben(
+    'POST',
+    'apply',
+    manifests('Offer note { engines: [{ script: /note, runners: shop }] }'),
+  )
   t.is(offer.status, 202, offer.body.detail)
   await sidebar.getByRole('link', { name: 'Audit' }).click()
   await sidebar.getByRole('link', { name: 'Catalog' }).waitFor()

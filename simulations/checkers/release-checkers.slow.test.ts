@@ -87,7 +87,7 @@ test('a rollout must keep to the limits of its policy', t => {
 })
 
 test('a rollout must advance when its policy allows it', t => {
-  t.regex(textOf(policyProgress(under({ bake: '1s' }))), /nothing was left to wait for/)
+  t.regex(textOf(policyProgress(under({ bake: '1s', watchRequests: false }))), /nothing was left to wait for/)
   const evidence = under({})
   const reactions = evidence.reactions.map(one => ({ ...one, behaviour: 'accept' as const }))
   t.regex(textOf(policyProgress({ ...evidence, reactions })), /rolled back .* without a cause/)

@@ -97,7 +97,7 @@ export interface ProcessPlan {
   readonly routeEveryS?: number
   /** These numbers are only means, and `Cluster.loadEffects` change them. See `varied-traffic.ts`. */
   readonly hasVariedTraffic?: true
-  /** The SDK's option: without an agent, the process exits instead of starting with its defaults. */
+  /** Without an agent, the process exits, as under the SDK's default. Other simulated processes opt out. */
   readonly require?: boolean
 }
 

@@ -66,6 +66,7 @@ export class Operator {
       (control, caller) =>
         control.applyOrRequest(
           [{ file: 'config', text }],
+          // The routes add these defaults.
           { keepEdits: true, skipRejected: true, ...(redeliver && { redeliver }) },
           caller,
         ),

@@ -8,7 +8,9 @@ import { DB } from './platform.test.kit.ts'
 const { argo, aloneWithArgo } = argoTests(test)
 
 function offerOf(argocd: object | boolean, choice: object = {}): object {
-  const engines = [{ helm: 'web', deliver: { git: 'team', path: 'staging/{name}', argocd }, ...choice }]
+  const engines = [
+    { helm: 'web', runners: 'runners', deliver: { git: 'team', path: 'staging/{name}', argocd }, ...choice },
+  ]
   return { form: { properties: { size: {}, extra: {} } }, engines, files: CHART }
 }
 

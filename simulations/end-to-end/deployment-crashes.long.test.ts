@@ -87,7 +87,7 @@ withTerraform('only a runner in the same group takes over the state of a lost ru
     apply,
     offer,
   } = await startPlatform(t, 'terraform')
-  await apply('Offer', { name: 'postgres' }, { ...offer, engines: [{ terraform: 'db' }] })
+  await apply('Offer', { name: 'postgres' }, { ...offer, engines: [{ terraform: 'db', runners: 'runners' }] })
   const first = await runner('r1', 'runners')
   await ended(await order())
   await runner('stranger', 'shop')

@@ -31,10 +31,8 @@ test('guarded-strict commits on nodes without a zone, and only waves that a user
   await pollUntil('the change commits', async () => (await committed()) === 2)
 })
 
-test('the errors for a missing policy and an unknown one name guarded-strict', async t => {
+test('the error for an unknown policy names guarded-strict', async t => {
   const { root } = await startTestCentral(t)
-  for (const spec of ['', ', policy: careful']) {
-    const text = manifests('ConfigSet /shop { entries: {} }', `Group shop { sets: [/shop]${spec} }`)
-    t.regex((await root('POST', 'apply', text)).body.detail, /guarded-strict/)
-  }
+  const text = manifests('ConfigSet /shop { entries: {} }', 'Group shop { sets: [/shop], policy: careful }')
+  t.regex((await root('POST', 'apply', text)).body.detail, /guarded-strict/)
 })

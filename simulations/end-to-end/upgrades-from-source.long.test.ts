@@ -16,7 +16,7 @@ kind: Offer
 metadata: { name: db }
 spec:
   form: { properties: { peer: { type: string, default: none } } }
-  engines: [{ terraform: m }]
+  engines: [{ terraform: m, runners: runners }]
   upgrade: { policy: careful }
 `
 

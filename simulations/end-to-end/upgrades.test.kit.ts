@@ -38,7 +38,11 @@ export async function startUpgrades(t: ExecutionContext, policy: object, names: 
     apply(
       'Offer',
       { name: 'db' },
-      { engines: [{ script: 'm' }], files: scripts(world.folder, number), upgrade: { policy: 'careful' } },
+      {
+        engines: [{ script: 'm', runners: 'runners' }],
+        files: scripts(world.folder, number),
+        upgrade: { policy: 'careful' },
+      },
     )
   const expectExit = async (code: number, commandLine: string): Promise<string> => {
     const ran = await platform.konor(commandLine.split(' '))

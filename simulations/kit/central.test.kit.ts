@@ -178,6 +178,9 @@ export async function joinNode(
   return client
 }
 
+/** The lines that declare a group for an Offer's `runners`. */
+export const RUNNERS = ['ConfigSet /runners { entries: {} }', 'Group runners { sets: [/runners] }']
+
 /** Builds manifests from `KIND NAME-OR-PATH {spec}` lines. `NAME@/bank` sets a document's owning Namespace. */
 export function manifests(...lines: readonly string[]): string {
   return lines

@@ -150,6 +150,7 @@ spec:
   form: { properties: { size: { type: string, default: small }, image: { type: string } } }
   engines:
     - crossplane: db
+      runners: payments
       namespace: ${namespace}
       timeout: 45s
       outputs: { host: '${kind}/{name}#/status/host', password: 'Secret/{name}#password' }

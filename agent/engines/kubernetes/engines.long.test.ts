@@ -135,8 +135,8 @@ withCluster(
     const { apply, offer, runner, order, ended, deployment, until } = await startPlatform(t, 'helm')
     const world = await startOperator(t, api, () => 'password is')
     const engines = [
-      { helm: 'db', where: { env: 'prod' }, namespace: 'other' },
-      { helm: 'db', ...world.options() },
+      { helm: 'db', where: { env: 'prod' }, namespace: 'other', runners: 'runners' },
+      { helm: 'db', runners: 'runners', ...world.options() },
     ]
     const misplaced = { ...offer, engines: [{ terraform: 'db', timeout: '1m' }] }
     t.regex(

@@ -307,7 +307,10 @@ export interface ApplyOptions extends MergeOptions, Confirmations {
 }
 
 export interface JumpOptions {
-  /** The keys that may become empty, stop parsing or exceed their `x-confman-max-change`. A path stands for the number of its ConfigSet's keys. */
+  /**
+   * The keys that may become empty, stop parsing or exceed their `x-confman-max-change`. A path stands for the number
+   * of its ConfigSet's keys.
+   */
   readonly allowJump?: readonly string[] | undefined
 }
 

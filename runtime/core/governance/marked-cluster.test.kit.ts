@@ -100,7 +100,9 @@ function declarations(sourceDirectory: string): string {
       `Rule ${BANK.rule} { expression: 'true', message: ${PRIVATE}-rule-message }`,
       `Group ${BANK.group} { sets: [${BANK.set}], policy: strong }`,
     ),
-    owned(`Offer ${BANK.offer} { for: [${team}], form: ${form}, engines: [{ script: /${PRIVATE} }] }`),
+    owned(
+      `Offer ${BANK.offer} { for: [${team}], form: ${form}, engines: [{ script: /${PRIVATE}, runners: ${BANK.group} }] }`,
+    ),
     owned(
       `Policy ${BANK.policy} { uses: gradual, with: { waves: [{ where: { zone: ${PRIVATE} } }, 100%] } }`,
     ),

@@ -1,12 +1,19 @@
 import test from 'ava'
 import { OFFER_BYTES_MAX, OFFER_FILES_MAX } from '../../platform/offers/kind.ts'
 import { DOCUMENT_BYTES_MAX } from '../manifest/manifest-bounds.ts'
-import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
+import { manifests, RUNNERS, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
 test('spec.files has the size limits of a module folder, and the rest of an offer has its own', async t => {
   const { root } = await startTestCentral(t)
   const apply = (more: object) =>
-    root('POST', 'apply', manifests(`Offer db ${JSON.stringify({ engines: [{ terraform: 'm' }], ...more })}`))
+    root(
+      'POST',
+      'apply',
+      manifests(
+        ...RUNNERS,
+        `Offer db ${JSON.stringify({ engines: [{ terraform: 'm', runners: 'runners' }], ...more })}`,
+      ),
+    )
   const filesOf = (count: number, sizeBytes: number) => ({
     files: Object.fromEntries(Array.from({ length: count }, (_, at) => [`m/${at}`, 'x'.repeat(sizeBytes)])),
   })

@@ -1,5 +1,10 @@
 import test, { type ExecutionContext } from 'ava'
-import { type TestResponse, manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
+import {
+  type TestResponse,
+  manifests,
+  RUNNERS,
+  startTestCentral,
+} from '../../../simulations/kit/central.test.kit.ts'
 
 const db = (path: string, chosen: object = {}) => ({ path, uses: 'db', with: chosen })
 const from = (path: string) => ({ peer: { $output: `${path}#id` } })
@@ -20,7 +25,8 @@ async function start(t: ExecutionContext) {
     'Namespace /org/a { approvals: 0, quota: { db: 2 }, rules: [/rules/small], roles: { editor: [a] } }',
     'Namespace /b { approvals: 0, quota: { db: 5 }, roles: { admin: [b], viewer: [a] } }',
     'Namespace /zoo { roles: { admin: [b] } }',
-    `Offer db { form: ${form}, engines: [{ script: /db }] }`,
+    ...RUNNERS,
+    `Offer db { form: ${form}, engines: [{ script: /db, runners: runners }] }`,
     'Deployment /zoo/zebra { uses: db }',
   )
   t.is((await root('POST', 'apply', setUp)).status, 202)

@@ -8,8 +8,8 @@ async function start(t: ExecutionContext) {
     'Namespace /b { approvals: 0, roles: { admin: [b] } }',
     'ConfigSet /base { entries: {} }',
     'Group both { sets: [/base], policy: eventual }',
-    'Offer open { engines: [{ script: /open }] }',
-    'Offer closed { for: [a], form: { properties: { okapi: {} } }, engines: [{ script: /closed }] }',
+    'Offer open { engines: [{ script: /open, runners: both }] }',
+    'Offer closed { for: [a], form: { properties: { okapi: {} } }, engines: [{ script: /closed, runners: both }] }',
   )
   await root('POST', 'apply', setUp)
   const [ana, ben] = [await person('ana', 'a'), await person('ben', 'b')]
@@ -20,7 +20,7 @@ async function start(t: ExecutionContext) {
 test('errors, warnings, pages and historical reads reveal nothing about another team', async t => {
   const { root, ben, ci, job } = await start(t)
   const order = (spec: string, ...more: string[]) => manifests(`Deployment /b/db ${spec}`, ...more)
-  const ownOffer = 'Offer closed { engines: [{ script: /mine }] }'
+  const ownOffer = 'Offer closed { engines: [{ script: /mine, runners: both }] }'
   const answers = [
     await ben('DELETE', 'offers/open'),
     await ben('DELETE', 'groups/both'),
@@ -43,7 +43,11 @@ test('errors, warnings, pages and historical reads reveal nothing about another 
 
   // An offer that a team can no longer use is also hidden from its historical reads.
   const [, seq] = job.index.split('-')
-  await root('POST', 'apply', manifests('Offer open { for: [a], engines: [{ script: /open }] }'))
+  await root(
+    'POST',
+    'apply',
+    manifests('Offer open { for: [a], engines: [{ script: /open, runners: both }] }'),
+  )
   for (const route of ['catalog/open', 'offers/open', `jobs/${job.id}`]) {
     t.is((await ben('GET', `${route}?at=${seq}`)).status, 404, route)
     t.is((await root('GET', `${route}?at=${seq}`)).status, 200, route)

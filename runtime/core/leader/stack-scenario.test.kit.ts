@@ -44,7 +44,7 @@ export const STACK_ACTIONS = [
 ] as const
 export type StackAction = (typeof STACK_ACTIONS)[number]
 
-const OFFER = { form: { properties: { size: {} } }, engines: [{ script: '/db' }] }
+const OFFER = { form: { properties: { size: {} } }, engines: [{ script: '/db', runners: 'users' }] }
 
 /** Declares an offer and a group, and returns a function that performs an action. A rejected action changes nothing. */
 export async function stackScenario(core: TestCore): Promise<(action: StackAction) => Promise<void>> {

@@ -51,10 +51,16 @@ test("a group's manifest keeps deployment outputs when it is combined with a key
 
 test('a label change cannot move the engine state to other runners', async t => {
   const { apply, play } = await start(t)
+  await apply('Group', { name: 'others' }, { sets: ['/stacks/base'] })
   await apply(
     'Offer',
     { name: 'db' },
-    { engines: [{ where: { env: 'dev' }, script: '/db', runners: 'users' }, { script: '/db' }] },
+    {
+      engines: [
+        { where: { env: 'dev' }, script: '/db', runners: 'others' },
+        { script: '/db', runners: 'users' },
+      ],
+    },
   )
   await apply('Deployment', { path: STACK_PATH }, { uses: 'db' })
   await play(...MAKE)

@@ -1,7 +1,8 @@
 import test from 'ava'
-import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
+import { manifests, RUNNERS, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 
-const offer = (fields: string) => manifests(`Offer db { engines: [{ script: /db }], ${fields} }`)
+const offer = (fields: string) =>
+  manifests(...RUNNERS, `Offer db { engines: [{ script: /db, runners: runners }], ${fields} }`)
 
 test('the interval keeps its stored name, which neither a view nor a diff shows', async t => {
   const { root, control } = await startTestCentral(t)

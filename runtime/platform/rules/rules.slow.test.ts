@@ -7,7 +7,7 @@ import { TestCore } from '../../core/leader/core.test.kit.ts'
 import { denialsOf } from './rules.ts'
 import { STACK_PATH, type StackAction, stackScenario } from '../../core/leader/stack-scenario.test.kit.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
-import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
+import { manifests, RUNNERS, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { evaluateInline } from '../../core/manifest/evaluation.ts'
 
 const CREATE_STEPS: readonly StackAction[] = ['order 1', 'assign', 'add', 'assign', 'done']
@@ -114,7 +114,8 @@ test("child Namespaces can only add rules, and their admins cannot weaken a pare
   const { root, person, withNewKey } = await startTestCentral(t)
   const own = 'Namespace /shop/dev { inherit: false, roles: { admin: [devs] }, rules: [] }'
   const setUp = manifests(
-    'Offer db { engines: [{ script: /db }] }',
+    ...RUNNERS,
+    'Offer db { engines: [{ script: /db, runners: runners }] }',
     ruleAt('/shop/dev/leads', '"leads" in by.teams'),
     'Namespace /shop { roles: { admin: [platform] }, rules: [/shop/dev/leads] }',
     own,

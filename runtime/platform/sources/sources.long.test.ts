@@ -53,7 +53,7 @@ async function hostOf(t: ExecutionContext, folder: string) {
 test('a remote repository is synced with its token, triggered by webhooks, and survives a restart', async t => {
   t.timeout(120_000)
   const { url: folder, commit, git } = gitRepository(t)
-  const offer = manifest('Offer', 'db', { engines: [{ terraform: 'db' }] })
+  const offer = manifest('Offer', 'db', { engines: [{ terraform: 'db', runners: 'runners' }] })
   commit({
     'catalog/a.yaml': team('a'),
     'catalog/db.yaml': offer,
@@ -114,7 +114,10 @@ test('a remote repository is synced with its token, triggered by webhooks, and s
 
 test('files that runners deliver into a synced source declare nothing and change no module', async t => {
   const { url, commit } = gitRepository(t)
-  commit({ 'web.yaml': manifest('Offer', 'web', { engines: [{ kubernetes: 'web' }] }), 'web/a.yaml': 'a: 1' })
+  commit({
+    'web.yaml': manifest('Offer', 'web', { engines: [{ kubernetes: 'web', runners: 'runners' }] }),
+    'web/a.yaml': 'a: 1',
+  })
   const { follow, sync } = await centralAt(t)
   t.deepEqual(summarizeSync(await follow('main', { url })), ['added offer/web'])
   const delivered = deliveredText('/db', team('intruders'))

@@ -17,7 +17,8 @@ async function following(t: ExecutionContext, files: Readonly<Record<string, str
   return { ...central, url, first: source.status, change }
 }
 
-const offer = (module: string): string => manifest('Offer', 'db', { engines: [{ terraform: module }] })
+const offer = (module: string): string =>
+  manifest('Offer', 'db', { engines: [{ terraform: module, runners: 'runners' }] })
 
 test('an invalid file is reported and retains its documents, while other files still sync', async t => {
   const { first, change, ask, control, url } = await following(t, {
@@ -58,7 +59,9 @@ test('an invalid file is reported and retains its documents, while other files s
   for (const module of ['linked', `../../../../../../../..${outside}`]) {
     t.true((await change({ 'db.yaml': offer(module) })).includes('bad db.yaml:1'), module)
     t.regex(JSON.stringify(await ask('GET', 'sources/main')), /outside the path of its source/)
-    const including = manifest('Offer', 'db', { engines: [{ terraform: 'modules/db', include: [module] }] })
+    const including = manifest('Offer', 'db', {
+      engines: [{ terraform: 'modules/db', include: [module], runners: 'runners' }],
+    })
     t.true((await change({ 'db.yaml': including })).includes('bad db.yaml:1'), module)
     t.regex(JSON.stringify(await ask('GET', 'sources/main')), /outside the path of its source/)
   }
@@ -110,7 +113,9 @@ test('a synced document has a single writer, and only operators may manage a sou
   t.like(await ask('POST', 'sources/other/sync?prune=true', undefined, key), { status: 403 })
   await ask('POST', 'apply', manifest('Namespace', '/shop', { roles: { viewer: ['everyone'] } }))
   t.like(await ask('GET', 'sources', undefined, key), { items: { length: 1 } })
-  writeFiles(other, { 'db.yaml': manifest('Offer', 'db', { for: ['a'], engines: [{ terraform: '/db' }] }) })
+  writeFiles(other, {
+    'db.yaml': manifest('Offer', 'db', { for: ['a'], engines: [{ terraform: '/db', runners: 'runners' }] }),
+  })
   await sync('other')
   t.like(await ask('GET', 'sources', undefined, key), { items: { length: 0 } })
   t.like(await ask('GET', 'sources/other', undefined, key), { status: 403 })

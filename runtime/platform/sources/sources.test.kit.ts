@@ -1,7 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import { startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
+import { manifests, RUNNERS, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import type { SyncView } from '../../core/contract/source-views.ts'
 
@@ -40,6 +40,7 @@ export async function centralAt(t: ExecutionContext, dataDir = tempDir(t)) {
   }
   const sync = (name: string, query = ''): Promise<SyncView> => ask('POST', `sources/${name}/sync${query}`)
   const follow = async (name: string, spec: object): Promise<SyncView> => {
+    await ask('POST', 'apply', manifests(...RUNNERS))
     await ask('POST', 'apply', manifest('Source', name, { interval: '24h', ...spec }))
     return sync(name)
   }

@@ -105,7 +105,7 @@ test('each rolled-back change raises its own alert until a newer change starts',
 
 test('a rollout that waits for a user raises an alert until a user acts', async t => {
   const { core, sendHeartbeats, raised, reads } = await startAnalytics()
-  const spec = { uses: 'canary', with: { cohort: 1, bake: '1m', then: 'eventual' } }
+  const spec = { uses: 'canary', with: { cohort: 1, bake: '1m', watchRequests: false } }
   const policy = { apiVersion: 'konorkestra/v1', kind: 'Policy', metadata: { name: 'watched' }, spec }
   const publish = (value: string) => core.apply(`${JSON.stringify(policy)}\n---${declare(value, 'watched')}`)
   core.verdict = 'unknown'

@@ -59,7 +59,12 @@ export async function makeDeployments(context: BenchContext, dataDir: string, co
   const core = await TestCore.start(journal)
   const manifest = (kind: string, metadata: object, spec: object): string =>
     JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec })
-  const offer = { form: { properties: { on: { type: 'string' } } }, engines: [{ script: '/module' }] }
+  const offer = {
+    form: { properties: { on: { type: 'string' } } },
+    engines: [{ script: '/module', runners: 'runners' }],
+  }
+  await core.apply(manifest('ConfigSet', { path: '/runners' }, { entries: {} }))
+  await core.apply(manifest('Group', { name: 'runners' }, { sets: ['/runners'] }))
   for (const name of ['network', 'bucket', ...CHAIN]) await core.apply(manifest('Offer', { name }, offer))
   const make = createFakeRunner(core)
   for (const step of planDeployments(count)) {

@@ -14,7 +14,7 @@ const TEAM = manifest('Source', { name: 'team' }, { url: 'git@git.example:team.g
 const DELIVER = { git: 'team', path: 'staging/{name}' }
 
 function offer(choice: object): string {
-  const engines = [{ kubernetes: 'web', deliver: DELIVER, ...choice }]
+  const engines = [{ kubernetes: 'web', runners: 'runners', deliver: DELIVER, ...choice }]
   return manifest('Offer', { name: 'web' }, { engines, form: { additionalProperties: true } })
 }
 
@@ -85,7 +85,9 @@ test('a sealed output fails the operation', async t => {
 test("a delivery target is marked automatic for an upgrade, but not for a user's operation", async t => {
   const { apply, tasks } = await startFakeUpgrades(t, { waves: ['100%'] })
   const release = (timeout: string): string => {
-    const engines = [{ kubernetes: 'web', deliver: { ...DELIVER, argocd: true }, timeout }]
+    const engines = [
+      { kubernetes: 'web', runners: 'runners', deliver: { ...DELIVER, argocd: true }, timeout },
+    ]
     return manifest('Offer', { name: 'web' }, { engines, upgrade: { policy: 'waves' } })
   }
   await apply(TEAM + release('1m') + web())

@@ -7,7 +7,9 @@ export async function runDeliveryScenario(core: TestCore): Promise<void> {
   const t = { teardown: (end: () => unknown) => void ends.push(end) }
   const { apply, retry, remove, control, stall } = await startFakePlatform(t, core, ['kubernetes'])
   const offer = (argocd: boolean): string => {
-    const engines = [{ kubernetes: 'web', deliver: { git: 'team', path: 'staging/{name}', argocd } }]
+    const engines = [
+      { kubernetes: 'web', runners: 'runners', deliver: { git: 'team', path: 'staging/{name}', argocd } },
+    ]
     return manifest('Offer', { name: 'web' }, { engines, form: { additionalProperties: true } })
   }
   const web = (chosen: object, version = 1): string =>

@@ -92,7 +92,11 @@ test('repeating an operation does not repair drift, even after a failed plan', a
 test('an offer can disable drift checks for all versions, and an invalid interval is rejected', async t => {
   const { apply, nextDay, looks: driftChecks } = await start(t)
   const offer = (driftCheckInterval: string) =>
-    manifest('Offer', { name: 'thing' }, { driftCheckInterval, engines: [{ script: '/thing' }] })
+    manifest(
+      'Offer',
+      { name: 'thing' },
+      { driftCheckInterval, engines: [{ script: '/thing', runners: 'runners' }] },
+    )
   await apply(deploymentAt('/db'))
   await apply(offer('never'))
   await nextDay()

@@ -1,4 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
+import { prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
+import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
 import { DOCUMENT_VERSIONS_KEPT_MAX } from '../../../../actors/document/statechart.ts'
 import { deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
@@ -50,8 +52,19 @@ async function twoTeams(t: ExecutionContext) {
   }
 }
 
-test('an offer without runners sends no node the tasks or outputs of a Namespace', async t => {
-  const { apply, tasks, waitsFor, condition, dispatcher, stack } = await twoTeams(t)
+test('a stored offer without runners sends no node the tasks or outputs of a Namespace', async t => {
+  const { core, apply, tasks, waitsFor, condition, dispatcher, stack } = await twoTeams(t)
+  // Without its hooks, central stores the offer as an earlier release did.
+  await core.leader.submit(({ registry, ...preparation }) =>
+    prepareApply(
+      { ...preparation, registry: { ...registry, applyHooks: [] } },
+      core.request('apply', {}, ROOT),
+      parseManifests([{ file: 'offer', text: offer(undefined) }], registry.kinds),
+    ),
+  )
+  await t.throwsAsync(apply(offer(undefined, 'a new version')), {
+    message: /has no spec.engines\[0\].runners/,
+  })
   await apply(offer(undefined) + deploymentAt('/bank/source', { password: 'secret' }))
   await apply(
     order() + order('/outside', { with: { note: output('/bank/source#password') } }) + order('/plain'),

@@ -274,7 +274,9 @@ test('a runner receives a limited number of upgrade operations at a time', async
 
 test('a commit to Git is not a success, and a Git conflict is not a failure of the version', async t => {
   const { apply, pass, upgrade, condition, alerts } = await startFakeUpgrades(t, ALL_AT_ONCE)
-  const engines = [{ kubernetes: 'web', deliver: { git: 'team', path: 'staging/{name}' } }]
+  const engines = [
+    { kubernetes: 'web', runners: 'runners', deliver: { git: 'team', path: 'staging/{name}' } },
+  ]
   const delivered = (defaults: object) => dbOffer(defaults, { engines, upgrade: { policy: 'waves' } })
   const target = manifest('Source', { name: 'team' }, { url: 'git@git.example:team.git', target: true })
   await apply(target + delivered({ release: 2 }) + db('/edited') + db('/kept', { fail: 'never' }))

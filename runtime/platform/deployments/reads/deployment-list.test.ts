@@ -12,9 +12,13 @@ test('deployments are filtered and counted before pagination, and only visible o
   for (const operation of ['order 1', 'assign', 'fail'] as const) await act(operation)
   const apply = (kind: string, metadata: object, spec: object) =>
     core.apply(JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec }))
-  await apply('Offer', { name: 'queue' }, { engines: [{ script: '/queue' }] })
+  await apply('Offer', { name: 'queue' }, { engines: [{ script: '/queue', runners: 'users' }] })
   await apply('Deployment', { path: '/shop/a', labels: { tier: 'Gold' } }, { uses: 'queue' })
-  await apply('Offer', { name: 'queue' }, { about: 'newer', engines: [{ script: '/queue' }] })
+  await apply(
+    'Offer',
+    { name: 'queue' },
+    { about: 'newer', engines: [{ script: '/queue', runners: 'users' }] },
+  )
   for (const path of ['/shop/b', '/shopping/c']) await apply('Deployment', { path }, { uses: 'queue' })
   const { leader } = core
   const reads = createDeploymentReads(leader, new DecodedBlobs(digest => leader.getBlob(digest)))

@@ -1,5 +1,10 @@
 import test, { type ExecutionContext } from 'ava'
-import { type TestResponse, type ApiCall, manifests } from '../../../../simulations/kit/central.test.kit.ts'
+import {
+  type TestResponse,
+  type ApiCall,
+  manifests,
+  RUNNERS,
+} from '../../../../simulations/kit/central.test.kit.ts'
 import { rolesOf, scriptOffer, twoTeams } from '../../../core/governance/two-teams.test.kit.ts'
 import { KEYS_COMPARED_MAX } from './changed-keys.ts'
 import { TestCluster } from './cluster.test.kit.ts'
@@ -69,7 +74,7 @@ test('a rollback during a rollout names the revision that it restores', async t 
 })
 
 test('a summary names policies, documents and deployments', async t => {
-  const { root } = await twoTeams(t, [scriptOffer('postgres', '')])
+  const { root } = await twoTeams(t, [...RUNNERS, scriptOffer('postgres', 'runners: runners')])
   const applied = async (line: string) =>
     summaryOf(t, root.ask, await root.ask('POST', 'apply', manifests(line)))
   const deleted = async (route: string) => summaryOf(t, root.ask, await root.ask('DELETE', route))
@@ -107,7 +112,8 @@ test('a summary neither names nor counts changes that the caller may not see', a
     `Namespace /zoo { approvals: 0, ${rolesOf('zoo')} }`,
     'ConfigSet /shop/app { entries: { a: 1 } }',
     'ConfigSet /zoo/zebra { entries: { a: 1 } }',
-    scriptOffer('db', ''),
+    ...RUNNERS,
+    scriptOffer('db', 'runners: runners'),
   ])
   const zoo = await key('keeper', 'zoo-editor')
   const both = await root.ask(

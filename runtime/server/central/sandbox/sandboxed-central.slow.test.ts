@@ -1,5 +1,5 @@
 import test from 'ava'
-import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
+import { manifests, RUNNERS, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import { doubling } from './expressions.test.kit.ts'
 
 const HUGE = doubling("'x'", 27, "size(LAST.split('')) > 0")
@@ -10,7 +10,8 @@ const namespace = (more: string) => `Namespace /shop { approvals: 0, roles: { ad
 test.serial('a rule that exhausts memory denies that deployment, and only that rule is named', async t => {
   const { root } = await startTestCentral(t)
   const declared = manifests(
-    'Offer thing { engines: [{ script: /thing }], form: { properties: { big: { type: boolean } } } }',
+    ...RUNNERS,
+    'Offer thing { engines: [{ script: /thing, runners: runners }], form: { properties: { big: { type: boolean } } } }',
     rule('/shop/fine', 'true'),
     rule('/shop/huge', `!deployment.with.big || ${HUGE}`),
     namespace('rules: [/shop/fine, /shop/huge]'),

@@ -5,10 +5,12 @@ import { konorWithServer, manifests, startTestCentral } from '../../../../simula
 import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 
 const shop = (entries: string) => manifests(`ConfigSet /shop/app { entries: { ${entries} } }`)
+const GROUP = 'Group shop { sets: [/shop/app], policy: eventual }'
 
 async function start(t: ExecutionContext) {
   const central = await startTestCentral(t)
   const { root } = central
+  await root('POST', 'apply', manifests(GROUP))
   return {
     ...central,
     apply: async (entries: string, query = '', headers = {}) =>

@@ -86,7 +86,8 @@ test('an apply does not prune a kill switch that arrives during its upload', asy
   const central = await start(t)
   const { root } = central
   await root('POST', 'apply', manifests('ConfigSet /shop/flags { entries: { checkout: true } }'))
-  const killSwitch = () => root('PUT', 'config/shop/flags/checkout?urgent=true', { value: false }, INCIDENT)
+  const killSwitch = () =>
+    root('PUT', 'config/shop/flags/checkout?urgent=true&force=true', { value: false }, INCIDENT)
   t.regex(
     await uploadAround(central, `${RESET}&prune=/shop`, killSwitch),
     /urgent job \w+ changed checkout in \/shop\/flags/,

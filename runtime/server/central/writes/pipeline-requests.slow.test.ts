@@ -481,7 +481,7 @@ test('a change request cannot store the mark that ignores requests', async t => 
 test.serial('a pipeline and its reviewer see a jump in size', async t => {
   const { merge, lead, publish } = await startShop(t)
   await publish((await merge({ hosts: 'host\n'.repeat(30) })).id)
-  const { id, warnings } = await merge({ hosts: '' })
+  const { id, warnings } = await merge({ hosts: 'host\n' })
   for (const found of [warnings, (await lead('GET', `requests/${id}/diff`)).body.warnings])
-    t.regex(String(found), /hosts shrinks from 30 lines to 0/)
+    t.regex(String(found), /hosts shrinks from 30 lines to 1/)
 })

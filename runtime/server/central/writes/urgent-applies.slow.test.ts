@@ -18,6 +18,8 @@ import {
 import { readsOf } from './writes.test.kit.ts'
 
 const URGENT = { urgent: true }
+/** For a ConfigSet that no group uses. */
+const UNUSED = { urgent: true, force: true }
 const OFF = withKeys(REPOSITORY, { checkout: 'off' })
 const BASE_OFF = { sets: { '/base': OFF.sets['/base'] } }
 const MAINTENANCE = withLayers(REPOSITORY, '/base', '/prod', '/maintenance')
@@ -118,7 +120,7 @@ test('the wait for an urgent apply fails after its undo', async t => {
 test('an urgent apply of a ConfigSet without a record fails no merge, and stays', async t => {
   const { shop, run } = await open(t)
   await run(shop.edit({ path: '/new', set: { flag: 'on', limit: 1 } }))
-  await run(shop.apply({ sets: { '/new': { flag: 'off', limit: 1 } } }, URGENT))
+  await run(shop.apply({ sets: { '/new': { flag: 'off', limit: 1 } } }, UNUSED))
   t.regex(
     await run(shop.merge(withKeys(REPOSITORY, { flag: 'on', limit: 2 }, '/new'))),
     /keeping the edit of flag/,
@@ -128,7 +130,7 @@ test('an urgent apply of a ConfigSet without a record fails no merge, and stays'
 
 test('a prune skips a ConfigSet that an urgent apply created, until Git has had it', async t => {
   const { shop, run } = await open(t)
-  const { id } = await shop.apply({ sets: { '/new': { flag: 'off' } } }, URGENT)
+  const { id } = await shop.apply({ sets: { '/new': { flag: 'off' } } }, UNUSED)
   t.regex(
     await run(shop.merge(REPOSITORY)),
     new RegExp(`prune skips ConfigSet /new, because urgent job ${id}`),
@@ -139,7 +141,7 @@ test('a prune skips a ConfigSet that an urgent apply created, until Git has had 
 
 test('a prune deletes a ConfigSet that an urgent apply changed, and names that job', async t => {
   const { shop, run } = await open(t)
-  const { id } = await shop.apply({ sets: { '/extra': { extra: 2, added: 1 } } }, URGENT)
+  const { id } = await shop.apply({ sets: { '/extra': { extra: 2, added: 1 } } }, UNUSED)
   const warnings = await run(shop.merge(without('/extra')))
   t.regex(warnings, new RegExp(`overwrites the edit of added, extra .job ${id}`))
   t.regex(warnings, /prune deletes ConfigSet \/extra/)
@@ -147,7 +149,7 @@ test('a prune deletes a ConfigSet that an urgent apply changed, and names that j
 
 test('an ordinary edit after an urgent apply still fails a prune', async t => {
   const { shop } = await open(t)
-  await shop.apply({ sets: { '/extra': { extra: 2 } } }, URGENT)
+  await shop.apply({ sets: { '/extra': { extra: 2 } } }, UNUSED)
   await shop.edit({ path: '/extra', set: { added: 1 } })
   await t.throwsAsync(shop.merge(without('/extra')), {
     message: /cannot prune edited ConfigSets: \/extra .added\)/,
@@ -239,7 +241,7 @@ test('a prune skips a layer that the undo of a rollout restored', async t => {
 
 test('a prune deletes the ConfigSet of an undone urgent apply', async t => {
   const { shop, run } = await open(t)
-  const { id } = await shop.apply({ sets: { '/new': { flag: 'off' } } }, URGENT)
+  const { id } = await shop.apply({ sets: { '/new': { flag: 'off' } } }, UNUSED)
   await run(shop.writes.undoJob(id, ON_CALL))
   t.regex(await run(shop.merge(REPOSITORY)), /prune deletes ConfigSet \/new/)
 })
