@@ -66,6 +66,22 @@ export function withoutDefaultWatch(declared: DeclaredPolicy): DeclaredPolicy {
   return isDefault ? { ...declared, with: { watchRequests: false, ...declared.with } } : declared
 }
 
+/** Returns a policy whose first wave has every node. It keeps the bake, the calendar and a custom statechart. */
+export function inOneWave(policy: ResolvedPolicy): ResolvedPolicy {
+  const { chart, options, then } = policy
+  const { waves, cohort } =
+    [...builtInPolicies.values()].find(one => statechartNameOf(one) === chart)?.defaults ?? {}
+  return {
+    ...policy,
+    options: {
+      ...options,
+      ...(waves && { waves: ['100%'] }),
+      ...(cohort !== undefined && { cohort: '100%' }),
+    },
+    ...(then && { then: inOneWave(then) }),
+  }
+}
+
 /** Returns a policy and those that follow it through `then`. */
 export function chainOf(policy: ResolvedPolicy): readonly ResolvedPolicy[] {
   return policy.then === undefined ? [policy] : [policy, ...chainOf(policy.then)]

@@ -38,6 +38,8 @@ export function policyLimits(evidence: Evidence): Violation[] {
 
 function tooManyNodes(history: RolloutHistory, step: Step): string | undefined {
   const { group, start, toMs } = step
+  // A first revision replaces no values.
+  if (step.revision === 1) return undefined
   if (!history.hasStableNodes(group.name, { fromMs: start.atMs, toMs })) return undefined
   const ran = history.reactionsIn(step).filter(({ phase }) => phase !== 'prepare')
   const { size } = new Set(ran.map(({ node }) => node))

@@ -1,6 +1,6 @@
 import { RECOMMENDED_POLICY } from '../../../actors/domain/policy-presets.ts'
 import type { ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
-import { resolvePolicy } from '../../../policies/resolve-policy.ts'
+import { inOneWave, resolvePolicy } from '../../../policies/resolve-policy.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { didYouMean } from '../manifest/nearest-name.ts'
 import type { Pin } from '../../../actors/domain/revision.ts'
@@ -117,7 +117,9 @@ function moveOf(
     pinFor,
     firstPinFor,
   })
-  const policy = policyRef(group, declared?.policy ?? observed?.policy ?? '', policies)
+  const own = policyRef(group, declared?.policy ?? observed?.policy ?? '', policies)
+  // No process starts without values, so later waves of a first revision would only keep the service down.
+  const policy = (observed?.lastRevision ?? 0) === 0 ? inOneWave(own) : own
   return { ...advanced, group, observed, policy: policyFor?.(policy) ?? policy }
 }
 
