@@ -113,13 +113,16 @@ export type PolicyChange = {
   readonly unverified?: string
   readonly bounded?: string
   readonly digest: string
+  /** The options differ, although the digest is the same. A digest covers some defaults as their earlier values. */
+  readonly hasOtherOptions?: true
 }
 
 /** Returns false if the policy is only reapplied, as CI pipelines do. */
 export function changesPolicy(
   view: StateView,
-  { name, namespace, digest, unverified }: PolicyChange,
+  { name, namespace, digest, unverified, hasOtherOptions }: PolicyChange,
 ): boolean {
+  if (hasOtherOptions) return true
   const before = declaredPolicy(view, name)
   if (before?.digest !== digest || before.namespace !== namespace) return true
   return hasOwnership(view) && before.unverified !== unverified

@@ -242,10 +242,11 @@ function auditedDocument({ kind, name, base, declare }: DocumentChange) {
 function declarePolicy(view: StateView, policy: PolicyChange, by: string): Instruction {
   const address = policyAddress(policy.name)
   const before = declaredPolicy(view, policy.name)
-  if (before === undefined) return spawn(address, { ...policy, by })
+  const { hasOtherOptions: _, ...declared } = policy
+  if (before === undefined) return spawn(address, { ...declared, by })
   // Any caller may reapply an unchanged policy. That must not make the caller its author, who may change it.
   const author = hasOwnership(view) && !changesPolicy(view, policy) ? before.by : by
-  return send(address, { type: 'DECLARE', ...policy, by: author })
+  return send(address, { type: 'DECLARE', ...declared, by: author })
 }
 
 function declareGroup(

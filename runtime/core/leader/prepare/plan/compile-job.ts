@@ -18,7 +18,7 @@ import { builtInPolicies } from '../../../../../policies/built-in.ts'
 import { contextOf } from '../../../kernel/actor-record.ts'
 import { deltaHint } from '../versions/documents-to-changes.ts'
 import { BlobsNeeded } from '../../leader.ts'
-import { groupNamed, groupsLayering, isVersionRunning, pathsOf } from '../../state-queries.ts'
+import { declaredPolicy, groupNamed, groupsLayering, isVersionRunning, pathsOf } from '../../state-queries.ts'
 import { refuseTooManyNodes, refuseTooWide } from '../checks/job-limits.ts'
 import { isRolledBack, runningGroups } from '../versions/baseline.ts'
 import { ownerField } from '../../../governance/access.ts'
@@ -382,14 +382,20 @@ export function declaredPolicies(
   documents: readonly ManifestDocument[],
 ): DeclareBody['policies'] {
   const policies = documents.filter(document => document.kind === 'Policy')
-  return policies.map(({ name, uses, with: options, machine, unverified, bounded, ...rest }) => ({
-    name,
-    ...ownerField(rest),
-    uses,
-    with: options,
-    ...(machine === undefined ? {} : { machine }),
-    ...(unverified === undefined ? {} : { unverified }),
-    ...(bounded === undefined ? {} : { bounded }),
-    digest: policyNamed(view, name, policies)?.digest ?? '',
-  }))
+  return policies.map(({ name, uses, with: options, machine, unverified, bounded, ...rest }) => {
+    const digest = policyNamed(view, name, policies)?.digest ?? ''
+    const before = declaredPolicy(view, name)
+    return {
+      name,
+      ...ownerField(rest),
+      uses,
+      with: options,
+      ...(machine === undefined ? {} : { machine }),
+      ...(unverified === undefined ? {} : { unverified }),
+      ...(bounded === undefined ? {} : { bounded }),
+      digest,
+      ...(before?.digest === digest &&
+        digestOf(before.with) !== digestOf(options) && { hasOtherOptions: true as const }),
+    }
+  })
 }
