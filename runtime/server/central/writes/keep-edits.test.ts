@@ -189,6 +189,15 @@ test('a deleted ConfigSet stays deleted, until its file was pruned and returns',
   t.deepEqual(await pipeline.declared('/x/b'), { k: 1 })
 })
 
+test('an apply creates an unused ConfigSet again after its deletion', async t => {
+  const pipeline = await Pipeline.start(t)
+  const file = files(set('/x/a', 'k: 1'))
+  await merge(pipeline, file)
+  await pipeline.writes.remove('configset', '/x/a', undefined, ADMIN)
+  t.is((await merge(pipeline, file)).warnings, '')
+  t.deepEqual(await pipeline.declared('/x/a'), { k: 1 })
+})
+
 test('a ConfigSet from release 0.5.0 has no record, so the manifest sets its keys', async t => {
   const pipeline = await Pipeline.start(t)
   await pipeline.core.leader.submit(preparation => {

@@ -6,14 +6,17 @@
  *     checkout  false, urgent  true      true     false     except over a mitigation
  *     pool      5                                 5         and other keys stay as edits
  */
+import { configSetAddress } from '../../../../../actors/domain/address.ts'
 import { jobAddress } from '../../../../../actors/domain/addresses.ts'
 import { sealEntries } from '../../../governance/seal-entries.ts'
 import { contextAt } from '../../../kernel/actor-record.ts'
+import type { StateView } from '../../../kernel/kernel-state.ts'
 import type { Entries, ManifestDocument } from '../../../manifest/manifest-document.ts'
 import { NO_ENTRIES } from '../../../planner/observed.ts'
 import { versionsAt, withValuesOf } from '../../job-scope.ts'
 import { mitigationOfJob } from '../../mitigation.ts'
 import type { Preparation } from '../../preparation.ts'
+import { groupsLayering } from '../../state-queries.ts'
 import { liveVersions } from '../versions/baseline.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
 import { KeyHistories } from '../versions/key-changes.ts'
@@ -31,6 +34,7 @@ export function recordOrAssumed(
 ): Entries {
   const { view, seals, evaluate } = preparation
   const { path, entries } = manifest
+  if (isDiscarded(view, path)) return NO_ENTRIES
   const record = recordedEntries(preparation, path)
   if (record !== undefined || versionsAt(view, path).length === 0) return record ?? NO_ENTRIES
   const before = declaredSet(preparation, path).entries
@@ -43,6 +47,14 @@ export function recordOrAssumed(
     { view, seals, evaluate, path, before, liveEntries, together },
     withValuesOf(before, entries, edited),
   )
+}
+
+/** A ConfigSet that was deleted and is unused starts again from its manifest, unless a mitigation deleted it. */
+function isDiscarded(view: StateView, path: string): boolean {
+  const head = contextAt(view, configSetAddress(path))?.head
+  if (head?.deleted !== true || groupsLayering(view, path).length > 0) return false
+  const { isUndo, isImmediate } = mitigationOfJob(contextAt(view, jobAddress(head.job)))
+  return !isUndo && !isImmediate
 }
 
 /** An urgent edit that only speeds a change up has a later version than that change. */

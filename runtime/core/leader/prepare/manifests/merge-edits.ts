@@ -238,7 +238,7 @@ export function undeclaredKeys({ kept, skipped }: Merge): readonly string[] {
   return [...kept, ...keysOf(skipped.filter(({ state }) => state === 'dropped'))]
 }
 
-/** Adds the kept edits. A deleted ConfigSet stays deleted, unless its manifest has a new value. */
+/** Adds the kept edits. A ConfigSet whose deletion is an edit stays deleted, unless its manifest has a new value. */
 export function withKeptEdits(
   preparation: Preparation,
   documents: readonly ManifestDocument[],
