@@ -98,10 +98,12 @@ function declarations(sourceDirectory: string): string {
       `ConfigSet ${BANK.set} { entries: { limit: 1, ${BANK.key}: ${PRIVATE}-value } }`,
       `Schema ${BANK.schema} { schema: { description: ${PRIVATE}-description } }`,
       `Rule ${BANK.rule} { expression: 'true', message: ${PRIVATE}-rule-message }`,
+      `ConfigSet ${BANK.set}-runners { entries: {} }`,
+      `Group ${BANK.group}-runners { sets: [${BANK.set}-runners] }`,
       `Group ${BANK.group} { sets: [${BANK.set}], policy: strong }`,
     ),
     owned(
-      `Offer ${BANK.offer} { for: [${team}], form: ${form}, engines: [{ script: /${PRIVATE}, runners: ${BANK.group} }] }`,
+      `Offer ${BANK.offer} { for: [${team}], form: ${form}, engines: [{ script: /${PRIVATE}, runners: ${BANK.group}-runners }] }`,
     ),
     owned(
       `Policy ${BANK.policy} { uses: gradual, with: { waves: [{ where: { zone: ${PRIVATE} } }, 100%] } }`,

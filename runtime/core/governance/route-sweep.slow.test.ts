@@ -173,6 +173,8 @@ function urlsOf(
     .filter(one => one.required)
     .map((one, at) => `${one.name}=${queryValues(one, seqs)[0] ?? at + 2}`)
   if (query.some(({ name }) => name === 'since')) fixed.push('since=1h')
+  // The group's latest change was rolled back.
+  if (id === 'GET groups/{name}/undo') fixed.push('to=1')
   const variants = query.flatMap(one =>
     queryValues(one, seqs).map(value => [`${one.name}=${encodeURIComponent(value)}`]),
   )

@@ -111,6 +111,9 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       }
       let warnings: DeferredWarnings | undefined
       const accepted = await submitJob(context, submission, preparation => {
+        // The fold denies this input. An earlier refusal would reveal the group's history.
+        if (!isAuthorized(context, caller, 'rollback', body))
+          return { input: inputOf(caller, 'rollback', { ...body, to: toRevision ?? null }) }
         const to = toRevision ?? undoTarget(preparation, group) ?? null
         if (to === null) refuseFirstRevisionUndo(preparation.view, group)
         if (typeof toRevision !== 'number') refuseDefaultTarget(preparation, group)
