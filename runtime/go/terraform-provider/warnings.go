@@ -83,6 +83,7 @@ func previewConfigSet(ctx context.Context, c *cluster, wanted, prior record) ([]
 	}
 	documents := []api.Manifest{client.Document("ConfigSet", path, map[string]any{"entries": entries})}
 	var diff api.Diff
-	err = c.Call(ctx, client.Request{Method: http.MethodPost, Path: "/api/v1/diff", Body: documents}, &diff)
+	query := url.Values{"keepEdits": {"false"}}
+	err = c.Call(ctx, client.Request{Method: http.MethodPost, Path: "/api/v1/diff", Query: query, Body: documents}, &diff)
 	return diff.Warnings, err
 }
