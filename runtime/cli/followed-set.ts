@@ -135,6 +135,8 @@ function answerTo(thrown: unknown): Failure {
   const { details = {}, retryable } = thrown.problem
   const causes = thrown.errors.map(one => one.message).filter(one => !message.includes(one))
   const why = [message, ...causes, thrown.help ?? []].flat().join('. ')
+  // A central of 0.9.0 refuses the first manifest of a ConfigSet that only edits wrote.
+  if ('unrecorded' in details) return { is: 'unrecorded', why }
   return { is: 'mitigation' in details ? 'overtaken' : retryable ? 'unreachable' : 'refused', why }
 }
 

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import type { Query } from '../client/requester.ts'
 import type { Confirmations, MergeOptions } from '../core/contract/writes.ts'
-import { DEFAULT_MERGE_PREFERENCE } from '../core/contract/rest-terms.ts'
+import { DEFAULT_MERGE_PREFERENCE, LOST_NODES_ADVICE } from '../core/contract/rest-terms.ts'
 import { usageError } from './arguments.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import { shellWord } from '../lib/text/shell-word.ts'
@@ -126,7 +126,7 @@ export async function withWayOut<Result>(
     ]
       .filter(Boolean)
       .join(' ')
-    const help = `Nothing was changed. If this is intended, run \`${command}\` with the same files. A pipeline passes once that change is published.`
+    const help = `Nothing was changed. ${needsForce ? `${LOST_NODES_ADVICE} ` : ''}If this is intended, run \`${command}\` with the same files. A pipeline passes once that change is published.`
     throw new RemoteError({ ...(thrown as RemoteError).problem, help })
   }
 }

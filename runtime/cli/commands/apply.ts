@@ -84,7 +84,10 @@ export function declareApply(program: CliCommand): void {
         ...manifestQuery(options),
       }
       if (options.dryRun === true) {
-        await withWayOut(options, dryRun(session, body, { ...query, dryRun: true }))
+        await withWayOut(
+          options,
+          dryRun(session, body, { query: { ...query, dryRun: true }, headers: mergeHeaders(options) }),
+        )
         return session.io.note(
           'dry run: nothing was changed. Apply this exact plan with: konor apply -f … --plan DIGEST',
         )
@@ -133,12 +136,12 @@ async function finishRequest(session: Session, request: RequestView, { wait }: A
 export async function dryRun(
   session: Session,
   body: Body,
-  query: Query,
+  call: { readonly query?: Query; readonly headers?: Readonly<Record<string, string>> },
   route = '/api/v1/apply',
 ): Promise<void> {
   const dry = await session
     .client(body)
-    .write<{ plan: PlanView; diff: DiffView }>('POST', route, { body, query })
+    .write<{ plan: PlanView; diff: DiffView }>('POST', route, { body, ...call })
   await session.print({
     data: dry,
     names: [`plan/${dry.plan.digest}`],

@@ -155,7 +155,7 @@ async function deploy(
     await (
       once
         ? dryRun(session, body, {}, '/api/v1/deploy/preview')
-        : dryRun(session, body, { ...manifest, dryRun: true })
+        : dryRun(session, body, { query: { ...manifest, dryRun: true } })
     ).catch(explain)
     return io.note('dry run: nothing was deployed')
   }

@@ -83,3 +83,7 @@ export const SIDES_MAX = 12
  * up to 0.9.0 would end the edits without it. Such a central ignores the preference, but would refuse a new option.
  */
 export const DEFAULT_MERGE_PREFERENCE = 'keep-edits=default'
+
+/** Part of the error for a selector that removes running processes. The CLI adds its own command. */
+export const LOST_NODES_ADVICE =
+  'These processes would lose their values at once. Correct `spec.nodes`, or stop them first.'

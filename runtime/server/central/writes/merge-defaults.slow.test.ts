@@ -5,12 +5,12 @@ import { konorWithServer, manifests, startTestCentral } from '../../../../simula
 import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 
 const shop = (entries: string) => manifests(`ConfigSet /shop/app { entries: { ${entries} } }`)
-const GROUP = 'Group shop { sets: [/shop/app], policy: eventual }'
+/** No group uses the ConfigSet. */
+const URGENT = '?urgent=true&force=true'
 
 async function start(t: ExecutionContext) {
   const central = await startTestCentral(t)
   const { root } = central
-  await root('POST', 'apply', manifests(GROUP))
   return {
     ...central,
     apply: async (entries: string, query = '', headers = {}) =>
@@ -71,7 +71,7 @@ for (const [name, query, headers, checkout] of [
   test(`after an urgent apply with ${name}, the earlier files leave checkout ${checkout}`, async t => {
     const { apply, values } = await start(t)
     await apply('checkout: true')
-    await apply('checkout: false', `?urgent=true${query}`, { ...headers, ...INCIDENT })
+    await apply('checkout: false', `${URGENT}${query}`, { ...headers, ...INCIDENT })
     t.deepEqual(await values(), { checkout: false })
     await apply('checkout: true')
     t.deepEqual(await values(), { checkout })
@@ -81,12 +81,12 @@ for (const way of ['an apply', 'an urgent apply', 'a request'])
   test(`without a record, ${way} sets its keys, except over a mitigation, and other keys stay`, async t => {
     const { root, apply, set, values } = await start(t)
     for (const [key, value] of Object.entries({ limit: 10, checkout: true, pool: 5 })) await set(key, value)
-    await set('checkout', false, '?urgent=true')
+    await set('checkout', false, URGENT)
     const entries = 'limit: 20, checkout: true, fresh: 1'
     if (way === 'a request') {
       const { id } = (await root('POST', 'requests', { documents: shop(entries), submit: true })).body
       await root('POST', `requests/${id}/publish`, {})
-    } else await apply(entries, way === 'an apply' ? '' : '?urgent=true', INCIDENT)
+    } else await apply(entries, way === 'an apply' ? '' : URGENT, INCIDENT)
     const expected = { limit: 20, checkout: false, pool: 5, fresh: 1 }
     t.deepEqual(await values(), expected)
     await apply(entries)
@@ -95,7 +95,7 @@ for (const way of ['an apply', 'an urgent apply', 'a request'])
 
 test('the assumed record seals the value of a sealed key', async t => {
   const { root, apply, set } = await start(t)
-  await set('pin', 'hunter2', '?urgent=true', { seal: true })
+  await set('pin', 'hunter2', URGENT, { seal: true })
   await apply('pin: hunter1')
   const [old] = (await root('GET', 'seal')).body.keys
   await root('POST', 'seal/keys')
@@ -112,7 +112,7 @@ test('the CLI keeps its own urgent apply, lists it in a diff, and ends it with -
   }
   const checkout = async () => (await root('GET', 'config/shop/app/checkout')).body.value
   await run(true, 'apply')
-  await run(false, 'apply', '--urgent', '--message', 'incident')
+  await run(false, 'apply', '--urgent', '--force', '--message', 'incident')
   t.like(await run(true, 'diff'), {
     code: 0,
     out: 'configset/shop/app keeps the edit of checkout\nno changes\n',

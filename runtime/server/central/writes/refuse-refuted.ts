@@ -2,7 +2,6 @@ import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { setImmediate } from 'node:timers/promises'
 import { policyAddress } from '../../../../actors/domain/addresses.ts'
 import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
-import { RECOMMENDED_POLICY } from '../../../../actors/domain/policy-presets.ts'
 import { builtInPolicies } from '../../../../policies/built-in.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument, PolicyDocument } from '../../../core/manifest/manifest-document.ts'
@@ -47,10 +46,7 @@ function unwatchedOptions(policy: {
   )
   const next = given['then']
   return [
-    ...unused.map(
-      name =>
-        `${name} has no effect without watchRequests: true. Add that option, or use ${RECOMMENDED_POLICY}`,
-    ),
+    ...unused.map(name => `${name} has no effect with watchRequests: false. Remove one of these options`),
     ...(typeof next === 'object' ? unwatchedOptions(Object(next)) : []),
   ]
 }

@@ -4,6 +4,7 @@ import { groupAddress, subscriptionAddress } from '../../../../../actors/domain/
 import { KonorError } from '../../../../../actors/domain/errors/konor-error.ts'
 import { formatNames } from '../../../../lib/text/format-names.ts'
 import { shellWord } from '../../../../lib/text/shell-word.ts'
+import { LOST_NODES_ADVICE } from '../../../contract/rest-terms.ts'
 import { readerOf } from '../../../governance/reader.ts'
 import type { Reader } from '../../../governance/vocabulary.ts'
 import { contextAt } from '../../../kernel/actor-record.ts'
@@ -53,7 +54,7 @@ function refuseLostNodes(view: StateView, declared: readonly ManifestDocument[],
   })
   if (losses.length === 0) return
   throw new KonorError('KONOR_ENGINE_NEEDS_FORCE', losses.slice(0, NAMED_MAX).join('; '), {
-    help: 'Nothing was changed. These processes would lose their values at once. Correct `spec.nodes`, or stop them first. If this is intended, run `konor apply -f FILE --force` with this Group, and `--request` if it needs approval.',
+    help: `Nothing was changed. ${LOST_NODES_ADVICE} If this is intended, run \`konor apply -f FILE --force\` with this Group, and \`--request\` if it needs approval.`,
   })
 }
 
