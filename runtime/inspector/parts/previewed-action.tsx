@@ -1,8 +1,8 @@
-import type { ComponentChildren, ComponentProps } from 'preact'
+import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { DiffView, JobView } from '../../core/contract/views.ts'
 import { Problem, problemOf, send, type Write } from '../data/api.ts'
-import { createStore, type Store } from '../data/store.ts'
+import { createStore, type Store, useStore } from '../data/store.ts'
 import { Action, type ActionProps } from './action.tsx'
 import { EntryChanges } from './diff.tsx'
 import { WithWarnings } from './findings.tsx'
@@ -29,7 +29,7 @@ interface PreviewedActionProps extends Omit<ActionProps, 'act' | 'isShown'> {
 
 /** An action whose dialog shows the effective change in each group. It can be confirmed only after a successful dry run. */
 export function PreviewedAction({
-  write: given,
+  write,
   isSecret,
   done,
   effect,
@@ -38,8 +38,7 @@ export function PreviewedAction({
   ...action
 }: PreviewedActionProps) {
   const [isShown] = useState(() => createStore(false))
-  const [isForced, setForced] = useState(false)
-  const write = isForced ? { ...given, query: { ...given.query, force: 'true' } } : given
+  const [forced] = useState(() => createStore(false))
   return (
     <Action
       {...action}
@@ -48,12 +47,16 @@ export function PreviewedAction({
         <>
           <p>{effect}</p>
           {warnings}
-          <Preview {...{ write, isSecret, isShown, fallback }} force={{ isForced, setForced }} />
+          <Preview {...{ write, isSecret, isShown, fallback, forced }} />
         </>
       }
-      act={async () => done(await sendWrite<JobView>(write))}
+      act={async () => done(await sendWrite<JobView>(withForce(write, forced.get())))}
     />
   )
+}
+
+function withForce(write: JobWrite, isForced: boolean): JobWrite {
+  return isForced ? { ...write, query: { ...write.query, force: 'true' } } : write
 }
 
 export function sendWrite<Body>({ method, path, query = {}, ...write }: JobWrite): Promise<Body> {
@@ -69,17 +72,20 @@ interface PreviewProps {
   readonly isSecret: PreviewedActionProps['isSecret']
   readonly isShown: Store<boolean>
   /** Lets the user confirm a change that looks like an accident. The confirmation ends with the dialog. */
-  readonly force?: Pick<ComponentProps<typeof ForceChoice>, 'isForced' | 'setForced'>
+  readonly forced?: Store<boolean>
 }
 
+const NEVER = createStore(false)
+
 /** Shows the dry run of a write. */
-export function Preview({ write, isSecret, isShown, fallback, force }: PreviewProps) {
+export function Preview({ write, isSecret, isShown, fallback, forced }: PreviewProps) {
+  const isForced = useStore(forced ?? NEVER)
   const [found, setFound] = useState<DiffView | Problem>()
   const [refusal, setRefusal] = useState<string>()
-  useEffect(() => () => force?.setForced(false), [])
+  useEffect(() => () => forced?.set(false), [])
   useEffect(() => {
     const closed = new AbortController()
-    const query = { ...write.query, dryRun: 'true' }
+    const query = { ...withForce(write, isForced).query, dryRun: 'true' }
     sendWrite<{ readonly diff: DiffView }>({ ...write, query, signal: closed.signal }).then(
       ({ diff }) => {
         setFound(diff)
@@ -96,8 +102,10 @@ export function Preview({ write, isSecret, isShown, fallback, force }: PreviewPr
       closed.abort()
       isShown.set(false)
     }
-  }, [force?.isForced])
-  const choice = force && refusal !== undefined && <ForceChoice refusal={refusal} {...force} />
+  }, [isForced])
+  const choice = forced && refusal !== undefined && (
+    <ForceChoice {...{ refusal, isForced }} setForced={value => forced.set(value)} />
+  )
   if (found === undefined) return <p class="quiet">Loading…</p>
   return (
     <>

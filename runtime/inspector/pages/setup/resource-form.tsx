@@ -5,7 +5,6 @@ import type { JobView } from '../../../core/contract/views.ts'
 import { navigate } from '../../app/route.ts'
 import { getJson, Problem, send } from '../../data/api.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
-import { ForceChoice } from '../../parts/force-choice.tsx'
 import { Field, Form, SecretText } from '../../parts/form.tsx'
 import { plural } from '../../parts/format-text.ts'
 import { fieldChanges, redactedDocument, type Declared } from './documents.ts'
@@ -15,9 +14,6 @@ import { FocusedHeading } from '../../parts/panel.tsx'
 
 /** Longer changes are collapsed, so that the button below them stays in view. */
 const COLLAPSE_ABOVE_CHARACTERS = 600
-const FORCE = { force: 'true' }
-
-type Query = Readonly<Record<string, string>>
 
 interface ResourceFormProps {
   readonly document: Declared
@@ -41,8 +37,6 @@ interface Reviewed {
   readonly of: string
   readonly diff: DiffView
   readonly needsRequest: boolean
-  /** Why central refuses the document without `force`. */
-  readonly refusal?: string
 }
 
 /** A form for a resource, next to its YAML. */
@@ -73,11 +67,17 @@ export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
   const discard = base === undefined || isSame || yaml !== undefined ? undefined : props.done
   const review = async (): Promise<void> => {
     await assertNameIsFree(props)
-    const found = await dryRun(props, {}).catch(async (thrown: unknown) => {
-      if (!(thrown instanceof Problem) || !thrown.needsForce) throw thrown
-      return { ...(await dryRun(props, FORCE)), refusal: thrown.message }
-    })
-    setReviewed({ of, ...found })
+    try {
+      const { diff } = await sendApply<{ readonly diff: DiffView }>(props, { dryRun: 'true' })
+      setReviewed({ of, diff, needsRequest: false })
+    } catch (thrown) {
+      if (!(thrown instanceof Problem) || !thrown.needsRequest) throw thrown
+      const body = { documents: yaml ?? [document] }
+      const { diff } = await send<{ readonly diff: DiffView }>('POST', '/requests/preview?keepEdits=false', {
+        body,
+      })
+      setReviewed({ of, diff, needsRequest: true })
+    }
   }
   return {
     form: (
@@ -94,34 +94,14 @@ export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
   }
 }
 
-async function dryRun(
-  props: ResourceFormProps,
-  query: Query,
-): Promise<Pick<Reviewed, 'diff' | 'needsRequest'>> {
-  try {
-    const { diff } = await sendApply<{ readonly diff: DiffView }>(props, { ...query, dryRun: 'true' })
-    return { diff, needsRequest: false }
-  } catch (thrown) {
-    if (!(thrown instanceof Problem) || !thrown.needsRequest) throw thrown
-    const body = { documents: props.yaml ?? [props.document] }
-    const { diff } = await send<{ readonly diff: DiffView }>('POST', `/requests/preview?${searchOf(query)}`, {
-      body,
-    })
-    return { diff, needsRequest: true }
-  }
-}
-
-function searchOf(query: Query): string {
-  return new URLSearchParams({ ...query, keepEdits: 'false' }).toString()
-}
-
 function sendApply<Answer>(
   { document, yaml, base }: ResourceFormProps,
-  query: Query,
+  query: Readonly<Record<string, string>>,
   message = '',
 ): Promise<Answer> {
-  const search = searchOf({
+  const search = new URLSearchParams({
     ...query,
+    keepEdits: 'false',
     ...(base?.specDigest && { ifSpec: base.specDigest }),
   })
   return send('POST', `/apply?${search}`, {
@@ -131,20 +111,15 @@ function sendApply<Answer>(
 }
 
 function Review(props: ResourceFormProps & Reviewed) {
-  const { document, yaml, base, href, effect, done, diff, needsRequest, refusal } = props
-  const [isForced, setForced] = useState(false)
-  const isUnconfirmed = refusal !== undefined && !isForced
-  const missingInput =
-    props.missingInput ?? (isUnconfirmed ? 'confirm that this change is intended' : undefined)
-  const query = isForced ? FORCE : {}
+  const { document, yaml, base, href, effect, missingInput, done, diff, needsRequest } = props
   const [message, setMessage] = useState('')
   const apply = async (): Promise<void> => {
     // An apply overwrites an existing resource, and another user may have taken the name since the review.
     await assertNameIsFree(props)
     const body = { title: message, documents: yaml ?? [document], ifSpec: base?.specDigest, submit: true }
     const { id } = needsRequest
-      ? await send<JobView>('POST', `/requests?${searchOf(query)}`, { body })
-      : await sendApply<JobView>(props, query, message)
+      ? await send<JobView>('POST', '/requests?keepEdits=false', { body })
+      : await sendApply<JobView>(props, {}, message)
     done()
     navigate(needsRequest ? `/requests/${id}` : href)
     window.scrollTo(0, 0)
@@ -177,7 +152,6 @@ function Review(props: ResourceFormProps & Reviewed) {
             </details>
           ))}
           <WithWarnings of={diff} />
-          {refusal !== undefined && <ForceChoice {...{ refusal, isForced, setForced }} />}
         </div>
         <Field
           label="Message"
