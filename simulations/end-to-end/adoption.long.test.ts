@@ -45,7 +45,7 @@ withTerraform('a Terraform state is adopted unchanged, edited by hand, and expor
   const id = byHand('output -raw id')
   writeFileSync(at('saved.tfstate'), `\uFEFF${byHand('state pull')}`, 'utf16le')
   await cluster.up()
-  await konor(0, 'apply -f payments.yaml -f -', (await konor(0, 'offer init db')).out)
+  await konor(0, 'apply -f payments.yaml -f -', (await konor(0, 'offer init db --runners payments')).out)
   const answer = await cluster.call('/api/v1/groups/payments/tokens', { method: 'POST' })
   await cluster.runner('r1', ((await answer.json()) as { token: string }).token, 'terraform')
 

@@ -17,12 +17,19 @@ export function declareOffer(program: CliCommand): void {
     )
     .argument('<dir>', 'directory of a Terraform module or Helm chart')
     .option('--name <name>', 'offer name (default: the directory name)')
-    .example('konor offer init modules/rds --name postgres', 'Derive the form from Terraform variables')
+    .option(
+      '--runners <group>',
+      'group whose agents may run the module. Central refuses an offer without one',
+    )
+    .example(
+      'konor offer init modules/rds --name postgres --runners runners',
+      'Derive the form from Terraform variables',
+    )
     .example('konor offer init charts/redis', 'Derive the form from Helm values')
     .next('save the output as offer.yaml, review the form, then konor apply -f offer.yaml.')
-    .run(async (session, folder: string, options: { readonly name?: string }) => {
+    .run(async (session, folder: string, options: { readonly name?: string; readonly runners?: string }) => {
       const { initOffer } = await import('../offer-init/init-offer.ts')
-      const { document, text } = await initOffer(folder, options.name)
+      const { document, text } = await initOffer(folder, options.name, options.runners)
       if (session.format !== 'json') return session.io.out(text)
       await session.print({ data: document, names: [], text: () => text })
     })

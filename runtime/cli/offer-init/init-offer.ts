@@ -22,7 +22,11 @@ export interface NewOffer {
 }
 
 /** Creates an Offer for the module or chart in `folder`. The offer's path is relative to the current directory. */
-export async function initOffer(folder: string, givenName: string | undefined): Promise<NewOffer> {
+export async function initOffer(
+  folder: string,
+  givenName: string | undefined,
+  runners?: string,
+): Promise<NewOffer> {
   if (givenName !== undefined && !isName(givenName))
     throw usageError(
       `--name: expected up to ${NAME_LENGTH_MAX} lower-case letters, digits, "-", "." and "_", such as postgres`,
@@ -39,13 +43,16 @@ export async function initOffer(folder: string, givenName: string | undefined): 
     metadata: { name: givenName ?? nameOf(folder) },
     spec: {
       ...(about !== undefined && { about: about.slice(0, ABOUT_LENGTH_MAX).toWellFormed() }),
-      engines: [{ [engine]: path }],
+      engines: [{ [engine]: path, ...(runners !== undefined && { runners }) }],
       ...(urgentOutputs.length > 0 && { urgentOutputs }),
       form,
     },
   }
   const comments = [
-    `The folder ${path} is relative to this file. Before you apply it, add "runners: GROUP" to the engine entry.`,
+    `The folder ${path} is relative to this file.`,
+    ...(runners === undefined
+      ? ['Before you apply the offer, add "runners: GROUP" to the engine entry.']
+      : []),
     'Remove the fields that teams must not set. Their defaults then apply.',
     ...notes,
     'List in urgentOutputs the outputs whose old value stops working at the apply. They skip waves and soaks.',
