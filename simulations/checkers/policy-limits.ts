@@ -38,8 +38,8 @@ export function policyLimits(evidence: Evidence): Violation[] {
 
 function tooManyNodes(history: RolloutHistory, step: Step): string | undefined {
   const { group, start, toMs } = step
-  // A first revision replaces no values.
-  if (step.revision === 1) return undefined
+  // Before a group's first commit, no node has values to keep.
+  if (history.commitBefore(group.name, start.seq) === undefined) return undefined
   if (!history.hasStableNodes(group.name, { fromMs: start.atMs, toMs })) return undefined
   const ran = history.reactionsIn(step).filter(({ phase }) => phase !== 'prepare')
   const { size } = new Set(ran.map(({ node }) => node))

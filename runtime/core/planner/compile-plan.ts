@@ -118,8 +118,8 @@ function moveOf(
     firstPinFor,
   })
   const own = policyRef(group, declared?.policy ?? observed?.policy ?? '', policies)
-  // No process starts without values, so later waves of a first revision would only keep the service down.
-  const policy = (observed?.lastRevision ?? 0) === 0 ? inOneWave(own) : own
+  // No process starts without values, so later waves would only keep a new service down.
+  const policy = committed === null ? inOneWave(own) : own
   return { ...advanced, group, observed, policy: policyFor?.(policy) ?? policy }
 }
 

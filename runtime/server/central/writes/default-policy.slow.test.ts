@@ -27,7 +27,7 @@ test('a new service starts on every node, and its next change has waves', async 
     const { items } = (await root('GET', 'groups/shop/nodes')).body
     return items.filter(({ active }: { active: number }) => active === 1).length === 3
   })
-  await declare('shop', 2)
+  await root('PUT', 'config/shop/pool', { value: 2 })
   await pollUntil('the first revision commits', async () => {
     const { rollout } = (await root('GET', 'groups/shop')).body
     return rollout?.revision === 2 || (await root('POST', 'groups/shop/rollout/promote', {})).status < 300
