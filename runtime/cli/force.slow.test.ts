@@ -82,6 +82,7 @@ test('a misspelled kill switch changes nothing, and names the right command', as
     t.regex(err, advice)
   }
   t.is((await apply('--urgent --message INC-1', SET.replace('a: 1', 'a: 1, chekout: false'))).code, 4)
+  t.regex((await konor('config rm /shop chekout --urgent --message INC-1')).err, /config rm \/shop checkout/)
   t.is((await control.path('/shop')).version, 1)
   for (const words of [
     '/shop b=2',
@@ -91,4 +92,18 @@ test('a misspelled kill switch changes nothing, and names the right command', as
     '/billing checkout=false --force',
   ])
     t.like(await urgent(words), { code: 0 }, words)
+})
+
+test('a kill switch that a later layer hides in every group names that layer', async t => {
+  const { konor, apply } = await startShop(t)
+  const layers = [
+    'ConfigSet /shop/prod { entries: { checkout: true } }',
+    SELECTING.replace('[/shop]', '[/shop, /shop/prod]'),
+  ]
+  await apply('--wait', ...layers)
+  const urgent = (words: string) => konor(`config set ${words} --urgent --message INC-1 --wait`)
+  const { code, err } = await urgent('/shop checkout=false')
+  t.is(code, 4)
+  t.regex(err, /konor config set \/shop\/prod checkout=VALUE/)
+  for (const path of ['/shop/prod', '/shop']) t.like(await urgent(`${path} checkout=false`), { code: 0 })
 })

@@ -9,21 +9,24 @@ import { readerOf } from '../../../governance/reader.ts'
 import type { Reader } from '../../../governance/vocabulary.ts'
 import { contextAt } from '../../../kernel/actor-record.ts'
 import type { StateView } from '../../../kernel/kernel-state.ts'
+import { changedKeys } from '../../../manifest/edit-entries.ts'
 import type { ManifestDocument } from '../../../manifest/manifest-document.ts'
-import type { Compiled } from '../../../planner/planning.ts'
+import type { Compiled, GroupExplanation } from '../../../planner/planning.ts'
+import { sameValue } from '../../../planner/resolve-bundle.ts'
 import { MANIFEST_ACTIONS } from '../../commands/declare-body.ts'
 import type { JobRequest } from '../../preparation.ts'
 import { movesOf } from '../../selection.ts'
 import { planWidthOf } from '../../state-queries.ts'
 import { declaredGroups } from '../versions/documents-to-changes.ts'
-import { misspelledKeys, misspelledPath } from './misspellings.ts'
+import type { PathRequest } from '../versions/edited-set.ts'
+import { misspelledKeys, misspelledPath, nearMatch } from './misspellings.ts'
 
 const NAMED_MAX = 5
 
 interface Write {
   readonly request: JobRequest
   readonly declared: readonly ManifestDocument[]
-  readonly pathRequests: readonly { readonly path: string }[]
+  readonly pathRequests: readonly PathRequest[]
 }
 
 /** Throws `KONOR_ENGINE_NEEDS_FORCE`. Undos, retries and central's own jobs are exempt. */
@@ -42,6 +45,9 @@ export function refuseAccidents(
   const paths = [...new Set([...changedPaths, ...pathRequests.map(({ path }) => path)])]
   if (compiled.groupPlans.length === 0) refuseUnusedPaths(view, paths, reader)
   refuseMisspelledKeys(compiled, reader)
+  if (compiled.explanations.some(one => effectsOf(one).length > 0)) return
+  refuseHiddenKeys(compiled, reader)
+  refuseMisspelledRemoval(compiled, pathRequests, reader)
 }
 
 /** A node that leaves a group loses its values at once, and no policy judges that. */
@@ -76,7 +82,7 @@ function refuseUnusedPaths(view: StateView, paths: readonly string[], reader: Re
   const fix =
     meant === undefined
       ? 'Find the path with `konor get groups`'
-      : `Repeat the change with the path ${meant}, as in \`konor config set ${meant} KEY=VALUE --urgent --message TEXT\``
+      : `Repeat the change with the path ${meant}, as in ${setCommand(meant, 'KEY')}`
   throw new KonorError(
     'KONOR_ENGINE_NEEDS_FORCE',
     `this urgent change reaches no group, because none uses ${formatNames(paths, NAMED_MAX)}${meant === undefined ? '' : `: did you mean ${meant}?`}`,
@@ -87,18 +93,63 @@ function refuseUnusedPaths(view: StateView, paths: readonly string[], reader: Re
 function refuseMisspelledKeys({ explanations }: Compiled, reader: Reader): void {
   const typos = misspelledKeys(explanations, reader)
   const [first] = typos
-  const isOnlyEffect = explanations.every(({ diff, variants }) =>
-    [diff, ...variants.map(({ changes }) => changes)].every(changes =>
-      changes.every(({ op, key }) => op === 'added' && typos.some(one => one.key === key)),
-    ),
-  )
+  const isOnlyEffect = explanations
+    .flatMap(effectsOf)
+    .every(({ op, key }) => op === 'added' && typos.some(one => one.key === key))
   if (first === undefined || !isOnlyEffect) return
   const { key, meant, path } = first
   throw new KonorError(
     'KONOR_ENGINE_NEEDS_FORCE',
     `this urgent change only adds the new key ${key}: did you mean ${meant}?`,
     {
-      help: `Nothing was changed. Repeat the change with the key ${meant}, as in \`konor config set ${path} ${shellWord(meant)}=VALUE --urgent --message TEXT\`. If the new key is right, add --force.`,
+      help: `Nothing was changed. Repeat the change with the key ${meant}, as in ${setCommand(path, meant)}. If the new key is right, add --force.`,
     },
   )
+}
+
+function effectsOf({ diff, variants }: GroupExplanation): GroupExplanation['diff'] {
+  return [...diff, ...variants.flatMap(({ changes }) => changes)]
+}
+
+/** For a change without an effect in any group. A later layer that has the same value needs no correction. */
+function refuseHiddenKeys({ explanations }: Compiled, reader: Reader): void {
+  for (const { before, after, layering } of explanations) {
+    const common = after.filter(({ path }) => layering?.overrides?.some(({ set }) => set === path) !== true)
+    for (const { path, entries } of common) {
+      const earlier = before.find(one => one.path === path)?.entries ?? entries
+      for (const key of earlier === entries ? [] : changedKeys(earlier, entries)) {
+        const top = common.findLast(one => Object.hasOwn(one.entries, key))
+        if (top === undefined || !Object.hasOwn(entries, key) || !reader.may('viewer', top.path)) continue
+        if (sameValue(top.entries[key] ?? null, entries[key] ?? null)) continue
+        throw new KonorError(
+          'KONOR_ENGINE_NEEDS_FORCE',
+          `this urgent change reaches no group, because ${top.path} overrides ${key}`,
+          {
+            help: `Nothing was changed. Set the key there, as in ${setCommand(top.path, key)}. If the path is right, add --force.`,
+          },
+        )
+      }
+    }
+  }
+}
+
+function refuseMisspelledRemoval(
+  { explanations }: Compiled,
+  requests: readonly PathRequest[],
+  reader: Reader,
+): void {
+  for (const { path, edit } of requests) {
+    const layer = explanations[0]?.before.find(one => one.path === path)
+    const keys = layer && reader.may('viewer', path) ? Object.keys(layer.entries) : []
+    const key = edit?.remove.find(one => !keys.includes(one))
+    const meant = key && nearMatch(key, keys)
+    if (!meant) continue
+    throw new KonorError('KONOR_ENGINE_NEEDS_FORCE', `${path} has no key ${key}: did you mean ${meant}?`, {
+      help: `Nothing was changed. Run \`konor config rm ${path} ${shellWord(meant)} --urgent --message TEXT\`. If the key is right, add --force.`,
+    })
+  }
+}
+
+function setCommand(path: string, key: string): string {
+  return `\`konor config set ${path} ${shellWord(key)}=VALUE --urgent --message TEXT\``
 }

@@ -61,7 +61,7 @@ export function misspelledPath(view: StateView, path: string, reader: Reader): s
 }
 
 /** Allows one typo in four characters, because any two short names are similar. */
-function nearMatch(name: string, candidates: readonly string[]): string | undefined {
+export function nearMatch(name: string, candidates: readonly string[]): string | undefined {
   return candidates
     .filter(one => Math.abs(one.length - name.length) <= TYPOS_MAX)
     .map(one => ({ one, typos: typosBetween(name, one) }))
