@@ -1,10 +1,11 @@
 // Names the edits that manifests keep or overwrite, with their jobs and authors.
 
 import type { VersionEntry } from '../../../../actors/configset/statechart.ts'
-import { jobAddress } from '../../../../actors/domain/addresses.ts'
+import { groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
 import { valueInMap } from '../../../../actors/domain/canonical/canonical-map.ts'
 import { decodeCanonical } from '../../../../actors/domain/canonical/decode-cbor.ts'
 import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { approvalsIn, namespacesOf } from '../../../core/governance/namespaces.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
@@ -55,7 +56,10 @@ async function* allWarnings(leader: Reading, principal: string, merges: Merges):
       const writers = await writersOf(leader, merge, merge[outcome])
       for (const writer of new Set(merge[outcome].map(key => writers.get(key)))) {
         const keys = merge[outcome].filter(key => writers.get(key) === writer)
-        const advice = outcome === 'kept' ? keptEditText(merge, keys) : ''
+        const advice =
+          outcome === 'kept'
+            ? keptEditText(merge, keys, approvalsIn(namespacesOf(leader.view, merge.path)) > 0)
+            : ''
         yield `${merge.path}: ${verb} the edit of ${keysText(keys)} (${originOf(leader.view, writer)})${advice}`
       }
     }
@@ -69,7 +73,7 @@ async function* allWarnings(leader: Reading, principal: string, merges: Merges):
     yield `${path}: this change also delivers the stopped values of ${keysText(resumed)}`
   for (const { path, rollbacks } of visible)
     for (const { group, keys } of rollbacks)
-      yield `${path}: keeping a user's rollback of ${keysText(keys)} in ${groupLabel(reader, group)}. To deliver the declared values, run konor rollout retry GROUP`
+      yield `${path}: keeping a user's rollback of ${keysText(keys)} in ${groupLabel(reader, group)}. To deliver the declared values, run konor rollout retry ${reader.mayList(groupAddress(group)) ? group : 'GROUP'}`
 }
 
 /** The history of a path shows these jobs and authors to each of its viewers. */

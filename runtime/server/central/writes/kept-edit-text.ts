@@ -14,7 +14,11 @@ const VALUE_LENGTH_MAX = 80
 const WORD = /^(?!(?:true|false|null)$)[a-z][\w./-]*$/i
 
 /** Returns the sentences that follow the names of these kept keys. */
-export function keptEditText({ path, last, head }: Merge, keys: readonly string[]): string {
+export function keptEditText(
+  { path, last, head }: Merge,
+  keys: readonly string[],
+  needsRequest: boolean,
+): string {
   const edits = keys.slice(0, KEYS_MAX).map(key => {
     const [edited, declared] = [valueIn(head, key), valueIn(last, key)]
     const isHidden = [edited, declared].some(
@@ -26,12 +30,21 @@ export function keptEditText({ path, last, head }: Merge, keys: readonly string[
     ({ key, edited, declared, isHidden }) =>
       `${key} is ${valueText(edited, isHidden)}, and ${valueText(declared, isHidden)} in the manifest`,
   )
-  const isComplete = edits.length === keys.length
+  const removed = edits.filter(({ declared }) => declared === undefined).map(({ key }) => shellWord(key))
+  const words = edits.flatMap(({ key, declared, isHidden }) =>
+    isHidden ? [] : (entryWord(key, declared) ?? []),
+  )
   let command = 'the apply with --no-keep-edits, which ends every edit'
-  if (isComplete && edits.every(({ declared }) => declared === undefined))
-    command = `konor config rm ${path} ${keys.map(shellWord).join(' ')}`
-  else if (isComplete && edits.every(({ key, declared, isHidden }) => !isHidden && isWord(key, declared)))
-    command = `konor config set ${path} ${edits.map(one => shellWord(`${one.key}=${one.declared as string}`)).join(' ')}`
+  if (needsRequest && removed.length + words.length === keys.length)
+    command = [
+      'konor request create',
+      path,
+      ...words,
+      ...removed.map(key => `--remove ${key}`),
+      '--submit',
+    ].join(' ')
+  else if (removed.length === keys.length) command = `konor config rm ${path} ${removed.join(' ')}`
+  else if (words.length === keys.length) command = `konor config set ${path} ${words.join(' ')}`
   return visibleText(`: ${values.join('; ')}. To end the edit, copy it into the manifest, or run ${command}`)
 }
 
@@ -42,8 +55,11 @@ function valueText(value: unknown, isHidden: boolean): string {
   return text.length > VALUE_LENGTH_MAX ? 'a long value' : text
 }
 
-function isWord(key: string, value: unknown): boolean {
-  if (key.includes('=')) return false
-  if (typeof value === 'string') return value.length <= VALUE_LENGTH_MAX && WORD.test(value)
-  return typeof value === 'boolean' || (typeof value === 'number' && /^-?[\d.]+$/.test(String(value)))
+/** Returns the `KEY=VALUE` that `konor config set` reads back as this entry. */
+function entryWord(key: string, value: unknown): string | undefined {
+  const text = typeof value === 'string' && WORD.test(value) ? value : JSON.stringify(value)
+  const isExact = typeof value !== 'number' || /^-?[\d.]+$/.test(text)
+  return value === undefined || !isExact || key.includes('=') || text.length > VALUE_LENGTH_MAX
+    ? undefined
+    : shellWord(`${key}=${text}`)
 }

@@ -1,7 +1,10 @@
+import { exec } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
 import { konorWithServer, manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
+import { KONOR_MAIN } from '../../../../simulations/kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 
 const shop = (entries: string) => manifests(`ConfigSet /shop/app { entries: { ${entries} } }`)
@@ -123,3 +126,23 @@ test('the CLI keeps its own urgent apply, lists it in a diff, and ends it with -
   await run(true, 'apply', '--no-keep-edits')
   t.true(await checkout())
 })
+
+for (const approvals of [0, 1])
+  test(`the printed command ends an edit of any short value, with ${approvals} approvals`, async t => {
+    const { root, home, url, rootKey, konor } = await konorWithServer(t)
+    const entries = { port: '8080', home: '@home', note: "it's $x", hosts: ['a'] }
+    const file = manifests(`ConfigSet /shop/app ${JSON.stringify({ entries })}`)
+    await root('POST', 'apply', file)
+    await root('PATCH', 'config/shop/app/', { set: { port: 1, home: 1, note: 1, hosts: 1 } })
+    await root('POST', 'apply', manifests(`Namespace /shop { approvals: ${approvals} }`))
+    const [warning] = (await root('POST', 'diff', file)).body.warnings
+    const command = /run konor (.*)$/.exec(warning)?.[1]
+    const env = { HOME: home, KONOR_URL: url, KONOR_API_KEY: rootKey }
+    const { stdout } = await promisify(exec)(`'${process.execPath}' '${KONOR_MAIN}' ${command} -o name`, {
+      env,
+    })
+    if (approvals > 0)
+      await konor(['request', 'publish', stdout.trim().replace('request/', ''), '--break-glass', 'test'])
+    for (const [key, value] of Object.entries(entries))
+      t.deepEqual((await root('GET', `config/shop/app/${key}`)).body.value, value)
+  })
