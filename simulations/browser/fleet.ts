@@ -52,7 +52,14 @@ export async function startFleet(t: TeardownContext, options: FleetOptions): Pro
   const { url, apiKey: first, leader, control } = await startCentral(t)
   const { key } = await createRequester(url, first)<{ key: string }>('POST', 'keys', { name: 'ana' })
   const callApi = createRequester(url, key)
-  const policy = { waves: [1, '10%', '50%', '100%'], bake: '2s', promote: 'manual', ...options.policy }
+  // These nodes have no link, over which central would ask for their requests.
+  const policy = {
+    waves: [1, '10%', '50%', '100%'],
+    bake: '2s',
+    promote: 'manual',
+    watchRequests: false,
+    ...options.policy,
+  }
   const entries = { 'rate-limit': 100, currency: 'EUR' }
   for (const document of [
     { kind: 'ConfigSet', metadata: { path: '/shop/checkout' }, spec: { entries } },

@@ -42,8 +42,8 @@ testInBrowser(
     const sizes = await page.evaluate<number[]>(`[...document.querySelectorAll('.statechart text')]
     .map(text => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a)`)
     t.true(Math.min(...sizes) >= 11.99)
-    await state('rebaking').getByText('PAUSE / pause').waitFor()
-    await state('rebaking').focus()
+    await state('baking').getByText('PAUSE / pause').waitFor()
+    await state('baking').focus()
     await page.locator('.statechart').getByText('PAUSE', { exact: true }).waitFor()
     t.deepEqual(await person.accessibilityViolations(), [])
 
