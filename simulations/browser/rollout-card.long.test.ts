@@ -56,6 +56,8 @@ async function inspect(t: ExecutionContext, person: InspectorUser, state: string
   for (const [view, width, colorScheme] of VIEWS) {
     await page.emulateMedia({ colorScheme })
     await page.setViewportSize({ width, height: 900 })
+    // The timeline chooses its labels by its measured width, one frame after the resize.
+    await page.evaluate('new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))')
     if (directory !== undefined)
       await page.screenshot({ path: join(directory, `${state}-${view}.png`), fullPage: true })
     t.is(await page.evaluate('document.documentElement.scrollWidth'), width, `${state} ${view}`)
