@@ -34,11 +34,14 @@ export interface Freeze {
 /** Whether central ends a takeover's freeze once no running value would change, or only a user does. */
 export type ThawMode = 'automatically' | 'manually'
 
-/** The leader's `--strict-access` and `--operators`. */
 export type AccessMode = {
   readonly strict: boolean
   /** The team that has the permissions of the root key. */
   readonly operators: string | null
+  /** The first record of fold version 36. Later keys and Teams have strict access, even without `strict`. */
+  readonly closedSeq?: number
+  /** The Teams that existed at `closedSeq`. Their SSO users are exempt until the cluster is `strict`. */
+  readonly exemptTeams?: readonly string[]
 }
 
 export interface ClusterContext {

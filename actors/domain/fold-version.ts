@@ -232,6 +232,7 @@ export const SINCE = {
   replacementsRestartSoaks: 35,
 
   // Version 36.
+  // An access mode with `closedSeq` makes new keys strict, and ends tokens in every cluster.
   // The freeze of a takeover can end automatically. A late node with newer values starts it again.
 } as const
 

@@ -13,6 +13,9 @@ export interface KeyContext {
   readonly digest: string
   readonly readOnly: boolean
   readonly teams: readonly string[]
+  readonly isOperator?: true
+  /** The record that created the key. A key without it is exempt from strict access until the cluster is strict. */
+  readonly createdSeq?: number
   /** The owner, as named by the identity provider or another key. Absent if no user owns the key. */
   readonly person?: string
   /** Wall-clock time. Null means that the key never expires. */

@@ -25,13 +25,14 @@ export interface TokenContext {
   /** The record that created the token. Absent before fold version 12. */
   readonly createdSeq?: number
   /** The serial of the API key that created the token. A later key with the same name has a different serial. */
-  readonly keySerial?: string
+  readonly keySerial?: string | undefined
 }
 
 type TokenEvent =
   | { readonly type: 'REDEEM'; readonly key: string }
   | { readonly type: 'RELEASE'; readonly keys: readonly string[] }
   | { readonly type: 'REVOKE' }
+  | ({ readonly type: 'PASS' } & Pick<TokenContext, 'by' | 'keySerial'>)
 
 type Redeem = On<TokenEvent, 'REDEEM'>
 
@@ -59,6 +60,7 @@ export const tokenStatechart = defineStatechart<TokenContext>()({
   }),
   config: {
     initial: 'active',
+    on: { PASS: { actions: 'replaceCreator' } },
     states: {
       active: {
         entry: 'announceCreated',
@@ -87,6 +89,7 @@ export const tokenStatechart = defineStatechart<TokenContext>()({
     isLastUse: ({ redeemedBy, uses }) => redeemedBy.length + 1 >= uses,
   },
   updates: {
+    replaceCreator: (_, { by, keySerial }: On<TokenEvent, 'PASS'>) => ({ by, keySerial }),
     recordRedemption: ({ redeemedBy }, event: Redeem) => ({ redeemedBy: [...redeemedBy, event.key] }),
     releaseUses: ({ redeemedBy }, { keys }: On<TokenEvent, 'RELEASE'>) => ({
       redeemedBy: redeemedBy.filter(key => !keys.includes(key)),

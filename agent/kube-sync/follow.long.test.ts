@@ -51,6 +51,7 @@ async function followed(t: ExecutionContext, namespace: string, follow = '/shop'
     return konor(`apply -f ${file} --wait`)
   }
   const key = (await konor('key create sync --team sync')).trim()
+  await apply(manifest('Namespace', { path: follow }, { approvals: 0, roles: { editor: ['sync'] } }))
   let sync: ReturnType<typeof bound.start> | undefined
   const until = (what: string, holds: () => Promise<unknown>) =>
     pollUntil(what, holds, { ...LONG_POLL_OPTIONS, intervalMs: 300, onTimeout: () => sync?.stderr ?? '' })

@@ -10,13 +10,13 @@ test('user API keys have their own permissions and appear in the history and aud
   const { up, konor } = await startCluster(t)
   await up()
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
-  const ana = await konor(['key', 'create', 'ana', '--expires', '90d', '--team', 'payments-devs'])
+  const ana = await konor(['key', 'create', 'ana', '--expires', '90d', '--operator'])
   t.regex(ana.out, /^konor_[\w-]{43}\n$/)
   t.regex(
     ana.err,
-    /^key\/ana has read-write access to all paths until 2\d{3}-[^;]*; the key is not shown again\n$/,
+    /^key\/ana is an operator, with every right\nit is valid until 2\d{3}-[^;]*; the key is not shown again\n$/,
   )
-  const board = await konor(['key', 'create', 'board', '--read-only', '-q'])
+  const board = await konor(['key', 'create', 'board', '--operator', '--read-only', '-q'])
   const as = (key: string, ...args: string[]) => konor(args, { env: { KONOR_API_KEY: key.trim() } })
 
   const set = ['config', 'set', '/teams/payments', 'rate-limit=2000', 'pol=1', '--wait']

@@ -110,7 +110,8 @@ test("in the guide's pipeline, a revert passes a soaking merge", async t => {
   })
   const { write, sh, ok } = repository(t, { url: cluster.control.url, rootKey: cluster.control.apiKey() })
   const { apply, wait } = PIPELINE
-  const [diffKey, applyKey] = (await ok(blockOfPage(GUIDE, 'key create ci-diff'))).trim().split('\n')
+  const diffKey = (await ok('konor key create ci-diff --operator --read-only')).trim()
+  const applyKey = (await ok('konor key create ci-apply --operator')).trim()
   const merge = async (change: string) => {
     const { code, out, err } = await sh(
       `${change}\ngit add config\ngit commit -qm Merge\n${apply}\ntail -1 job.env`,

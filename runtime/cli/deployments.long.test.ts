@@ -21,7 +21,9 @@ test('each command reports a deployment that fails, drifts, is held and is delet
   t.regex(await konor(0, `${order} -o yaml`), /env: test[^]*version: 1[^]*payments[^]*devs[^]*prefix: db-/)
   const printed = await konor(0, 'get deployments -o yaml')
   t.regex(await konor(0, 'diff -f -', printed), /no changes/)
-  const { key } = JSON.parse((await cluster.konor(['key', 'create', 'ci', '--read-only', '-o', 'json'])).out)
+  const { key } = JSON.parse(
+    (await cluster.konor(['key', 'create', 'ci', '--operator', '--read-only', '-o', 'json'])).out,
+  )
   const read = await cluster.konor(['diff', '-f', '-'], { input: printed, env: { KONOR_API_KEY: key } })
   t.is(read.code, 1)
   t.regex(read.out, /no engine plan/)

@@ -53,6 +53,10 @@ export interface ApiKey {
   readonly by: string
   /** the user who owns the key */
   readonly person?: string
+  /** whether the key has every right of the root key. With `readOnly`, it may read everything */
+  readonly operator?: boolean
+  /** true for a key from before the upgrade to 0.10, which may access paths outside Namespaces */
+  readonly exempt?: boolean
   /** ISO 8601, UTC */
   readonly createdAt?: string
   /** ISO 8601, UTC */
@@ -2800,6 +2804,8 @@ export interface PostGroupsNameTokensAnswer {
   readonly expiresAt: string
   /** the address of central that is embedded in the token */
   readonly address?: string
+  /** true if the expiry of the caller's API key limits the token */
+  readonly expiresWithKey?: boolean
 }
 
 export interface PostTokensBody {
@@ -2823,6 +2829,8 @@ export interface PostTokensAnswer {
   readonly expiresAt: string
   /** the address of central that is embedded in the token */
   readonly address?: string
+  /** true if the expiry of the caller's API key limits the token */
+  readonly expiresWithKey?: boolean
 }
 
 export interface TokenPage {
@@ -2834,6 +2842,8 @@ export interface TokenPage {
 export interface PostKeysBody {
   readonly name: string
   readonly readOnly?: boolean
+  /** whether the key has every right of the root key. With `readOnly`, it may read everything */
+  readonly operator?: boolean
   readonly teams?: ReadonlyArray<string>
   /** the user who owns the key. All keys and tokens of a user count as the same identity */
   readonly person?: string
@@ -2849,6 +2859,13 @@ export interface PostKeysAnswer {
   readonly person?: string
   /** ISO 8601, UTC */
   readonly expiresAt?: string
+  /** whether the key has every right of the root key. With `readOnly`, it may read everything */
+  readonly operator?: boolean
+  /** the roles of the new key */
+  readonly roles?: ReadonlyArray<{
+    readonly path: string
+    readonly role: string
+  }>
 }
 
 export interface ApiKeyPage {
@@ -2866,6 +2883,13 @@ export interface PostKeysRotationAnswer {
   readonly person?: string
   /** ISO 8601, UTC */
   readonly expiresAt?: string
+  /** whether the key has every right of the root key. With `readOnly`, it may read everything */
+  readonly operator?: boolean
+  /** the roles of the new key */
+  readonly roles?: ReadonlyArray<{
+    readonly path: string
+    readonly role: string
+  }>
 }
 
 export interface PostRequestsBody {
@@ -2991,7 +3015,7 @@ export interface GetWhoamiAnswer {
   readonly elsewhere: string
   /** why the caller may not change the resource in `about` */
   readonly unless?: string
-  /** true if only operators may access paths outside any Namespace */
+  /** true unless the caller is exempt from strict access, in an upgraded cluster */
   readonly strictAccess?: boolean
   /** a warning about the caller's permissions */
   readonly warning?: string
@@ -4623,6 +4647,8 @@ export interface DeleteKeysIdParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** pass the key's join tokens to the caller, instead of ending them */
+  readonly keepTokens?: boolean | undefined
   readonly id: string
 }
 

@@ -174,6 +174,7 @@ testInBrowser(
     const { body } = await cluster.control.send<{ key: string }>('POST', '/api/v1/keys', {
       name: 'reader',
       readOnly: true,
+      operator: true,
     })
     const browser = await openBrowser(t, chromium)
     const viewer = await InspectorUser.signIn(browser, cluster, body.key)

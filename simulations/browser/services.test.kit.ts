@@ -61,7 +61,7 @@ export async function startServices(t: TeardownContext, { hasNodes = true } = {}
     return job
   }
   const createUser = async (name: string): Promise<User> => {
-    const { key } = await root<{ key: string }>('POST', 'keys', { name })
+    const { key } = await root<{ key: string }>('POST', 'keys', { name, operator: true })
     return { control: { url: control.url, apiKey: () => key }, request: createRequester(control.url, key) }
   }
   await apply(

@@ -74,7 +74,7 @@ withCluster("the doctor's fixes for central work as printed in the chart's value
   t.regex(await helm(t, 'template', CHART, flagFor('no-tls')), /--tls-cert=/)
   t.regex(await helm(t, 'template', CHART, flagFor('single-central')), /--journal=nats:/)
 
-  const fixed = ['no-receiver', 'open-access', 'no-audit-log', 'no-retention', 'no-label']
+  const fixed = ['no-receiver', 'no-audit-log', 'no-retention', 'no-label']
   // This emulation maps the data directory to a local path, which the fix therefore has.
   await install(t, 'fixes', ...[...fixed, 'no-backup'].map(flagFor))
   t.truthy(await api.call('GET', '/apis/batch/v1/namespaces/fixes/cronjobs/konor-backup'))

@@ -210,62 +210,59 @@ withCluster('setup renews credentials before they expire, and revokes replaced o
   t.like(await listed<TokenView>('tokens'), [{ id: decodeToken(await stored('shop-token')).id }])
 })
 
-withCluster(
-  'under strict access, kube-sync may edit only its path, and changes wait for approval',
-  async t => {
-    const release = await openRelease(t, 'strict', ['--strict-access'])
-    const { app, run, stored, konor } = release
-    const original = { metadata: { name: 'web' }, data: { PORT: '80' } }
-    await api.call('POST', `/api/v1/namespaces/${app}/configmaps`, original)
-    const sync = {
-      name: 'prod',
-      bindings: [{ group: 'web', namespace: app, configMap: 'web', follow: '/shop/web' }],
-    }
-    const manifests = [
-      resource(
-        'Namespace',
-        { path: '/shop' },
-        { roles: { publisher: ['leads'], viewer: ['konor-sync'] }, approvals: 1 },
-      ),
-      resource(
-        'Group',
-        { name: 'web', namespace: '/shop' },
-        { sets: ['/shop/web'], policy: 'eventual', nodes: { cluster: 'prod' } },
-      ),
-    ]
-    const keys = [{ secret: 'lead', teams: ['leads'] }]
-    await release.install({ manifests, keys }, { sync })
-    t.notRegex(await run(), /warning: .*kube-sync/)
-    t.deepEqual(await release.entries('/shop/web'), { PORT: '80' })
-    const who = (await (await release.whoIs(await stored('konor-sync-key', 'strict'))).json()) as WhoView
-    t.deepEqual(
-      [who.roles, who.elsewhere],
+withCluster('kube-sync may edit only its path, and changes wait for approval', async t => {
+  const release = await openRelease(t, 'strict')
+  const { app, run, stored, konor } = release
+  const original = { metadata: { name: 'web' }, data: { PORT: '80' } }
+  await api.call('POST', `/api/v1/namespaces/${app}/configmaps`, original)
+  const sync = {
+    name: 'prod',
+    bindings: [{ group: 'web', namespace: app, configMap: 'web', follow: '/shop/web' }],
+  }
+  const manifests = [
+    resource(
+      'Namespace',
+      { path: '/shop' },
+      { roles: { publisher: ['leads'], viewer: ['konor-sync'] }, approvals: 1 },
+    ),
+    resource(
+      'Group',
+      { name: 'web', namespace: '/shop' },
+      { sets: ['/shop/web'], policy: 'eventual', nodes: { cluster: 'prod' } },
+    ),
+  ]
+  const keys = [{ secret: 'lead', teams: ['leads'] }]
+  await release.install({ manifests, keys }, { sync })
+  t.notRegex(await run(), /warning: .*kube-sync/)
+  t.deepEqual(await release.entries('/shop/web'), { PORT: '80' })
+  const who = (await (await release.whoIs(await stored('konor-sync-key', 'strict'))).json()) as WhoView
+  t.deepEqual(
+    [who.roles, who.elsewhere],
+    [
       [
-        [
-          { path: '/shop', role: 'viewer' },
-          { path: '/shop/web', role: 'editor' },
-        ],
-        'none',
+        { path: '/shop', role: 'viewer' },
+        { path: '/shop/web', role: 'editor' },
       ],
-    )
-    t.like(await release.listed<TokenView>('tokens'), [{ uses: 1, binds: { labels: { cluster: 'prod' } } }])
+      'none',
+    ],
+  )
+  t.like(await release.listed<TokenView>('tokens'), [{ uses: 1, binds: { labels: { cluster: 'prod' } } }])
 
-    const tokens = [{ secret: 'shop-token', namespace: app, group: 'shop' }]
-    await release.install({ manifests: [...manifests, ...shop({ limit: 1 })], keys, tokens }, { sync })
-    await run()
-    t.regex(await run(), /need approval, and request\/\S+ is pending-review.*waits for the group shop/s)
-    const requests = await release.listed<RequestView>('requests', 'pending-review')
-    t.is(requests.length, 1)
-    const env = { KONOR_API_KEY: await stored('lead', 'strict') }
-    for (const step of ['approve', 'publish'])
-      t.like(await konor(['request', step, requests[0]?.id ?? ''], { env }), { code: 0 })
-    await run(['--secrets-only'])
-    t.is(decodeToken(await stored('shop-token')).group, 'shop')
-  },
-)
+  const tokens = [{ secret: 'shop-token', namespace: app, group: 'shop' }]
+  await release.install({ manifests: [...manifests, ...shop({ limit: 1 })], keys, tokens }, { sync })
+  await run()
+  t.regex(await run(), /need approval, and request\/\S+ is pending-review.*waits for the group shop/s)
+  const requests = await release.listed<RequestView>('requests', 'pending-review')
+  t.is(requests.length, 1)
+  const env = { KONOR_API_KEY: await stored('lead', 'strict') }
+  for (const step of ['approve', 'publish'])
+    t.like(await konor(['request', step, requests[0]?.id ?? ''], { env }), { code: 0 })
+  await run(['--secrets-only'])
+  t.is(decodeToken(await stored('shop-token')).group, 'shop')
+})
 
 withCluster('setup fails if the key of kube-sync may not view a followed group', async t => {
-  const release = await openRelease(t, 'hidden', ['--strict-access'])
+  const release = await openRelease(t, 'hidden')
   const bindings = [{ group: 'web', namespace: release.app, configMap: 'web', follow: '/shop/web' }]
   const manifests = [
     resource('Namespace', { path: '/shop' }, { roles: { admin: ['leads'] } }),

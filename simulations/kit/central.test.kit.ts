@@ -41,7 +41,10 @@ const WORLD = {
   faults: noFaults,
 }
 
-/** Starts a central on ephemeral ports and stops it when the test ends. `root` calls it with the root key. */
+/**
+ * Starts a central on ephemeral ports and stops it when the test ends. `root` calls it with the root key. Its keys are
+ * exempt from strict access, unless `more` has `closesAccess` or `access`.
+ */
 export async function startTestCentral(t: TeardownContext, more: Partial<CentralOptions> = {}) {
   const running = await startCentral({
     ...WORLD,
@@ -50,6 +53,7 @@ export async function startTestCentral(t: TeardownContext, more: Partial<Central
     dataDir: join(tempDir(t), 'data'),
     http: '127.0.0.1:0',
     link: '127.0.0.1:0',
+    closesAccess: false,
     ...more,
   })
   t.teardown(() => running.close())

@@ -1,14 +1,19 @@
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { labelsText } from '../../../actors/domain/node-labels.ts'
 import type { ApiKeyView, NewApiKey } from '../../core/contract/access-views.ts'
 import { apiKeyColumns } from '../output/columns.ts'
 import { printableList } from '../output/print.ts'
 import type { Session } from '../session.ts'
-import type { WhoView } from '../../core/contract/request-views.ts'
+import type { TokenView } from '../../core/contract/views.ts'
 import type { CliCommand } from '../cli-command.ts'
+import { formatNames } from '../../lib/text/format-names.ts'
 import { repeated } from '../arguments.ts'
+
+const ROLES_NAMED_MAX = 10
 
 interface CreateOptions {
   readonly readOnly?: boolean
+  readonly operator?: boolean
   readonly team?: readonly string[]
   readonly person?: string
   readonly expires?: string
@@ -19,7 +24,7 @@ export function declareKey(program: CliCommand): void {
     .command('key')
     .summary('manage API keys')
     .description('Manage API keys. The audit log, jobs and config history record which key made each change.')
-    .example('konor key create ana', 'Create an API key for a user')
+    .example('konor key create ana --operator', 'Create an API key for a user')
     .next('konor get audit shows who changed what.')
   declareCreate(key)
   key
@@ -51,18 +56,26 @@ export function declareKey(program: CliCommand): void {
     .command('revoke')
     .summary('revoke an API key or lock out a user')
     .description(
-      "Revoke an API key immediately, or lock out a user. A lockout ends the user's browser sessions, and central denies their tokens and API keys.",
+      "Revoke an API key immediately, or lock out a user. The join tokens that they created end too, and nodes that already joined remain. A lockout ends the user's browser sessions, and central denies their tokens and API keys.",
     )
     .argument('<id>', 'key name from `konor key ls`, or person/NAME from the audit log')
+    .option('--keep-tokens', "pass the key's join tokens to you, instead of ending them")
     .example('konor key revoke build-bot', 'Revoke an API key')
     .example('konor key revoke person/ana@example.com', 'Lock out a user')
     .next('konor get audit --actor key/ID.')
-    .run(async (session, id: string) => {
+    .run(async (session, id: string, { keepTokens }: { readonly keepTokens?: boolean }) => {
       const isUnknownUser = isPerson(id) && !(await hasSignedIn(session, id))
-      await session.client().write('DELETE', `/api/v1/keys/${encodeURIComponent(id)}`)
       const name = isPerson(id) ? id : `key/${id}`
+      const tokens = await tokensOf(session, name)
+      await session
+        .client()
+        .write('DELETE', `/api/v1/keys/${encodeURIComponent(id)}`, { query: { keepTokens } })
       const done = isPerson(id) ? 'locked out' : 'revoked'
       await session.print({ data: { id, revoked: true }, names: [name], text: () => `${name} ${done}\n` })
+      for (const { id: token, group, binds } of tokens) {
+        const joins = group === undefined ? `labels ${labelsText(binds ?? { labels: {} })}` : `group ${group}`
+        session.io.note(`token/${token} for ${joins} ${keepTokens ? 'is now yours' : 'admits no more nodes'}`)
+      }
       if (isUnknownUser)
         session.io.note(`${id} has never signed in; check the name with: konor get audit -o wide`)
       if (isPerson(id)) session.io.note(`restore access with: konor key allow ${id}`)
@@ -117,35 +130,46 @@ function declareCreate(key: CliCommand): void {
     .command('create')
     .summary('create an API key')
     .description(
-      'Create an API key. The command prints only the key on standard output. You cannot retrieve the key later.',
+      'Create an API key. Without --operator, it has only the roles of its teams. The command prints only the key on standard output. You cannot retrieve the key later.',
     )
     .argument('<name>', 'name of the user or service')
+    .option('--operator', 'grant every right of the root key. With --read-only, the key may read everything')
     .option('--read-only', 'allow reads and deny all changes')
     .option('--team <team>', 'add the key to a team (repeatable)', repeated)
     .option('--person <name>', "user who owns the key; all of a user's keys and tokens count as one user")
     .option('--expires <duration>', 'lifetime, such as 12h or 90d (default: until revoked)')
-    .example('konor key create ana --expires 90d > ana.key', 'Create a key for a user')
-    .example('konor key create dashboard --read-only', 'Create a read-only key for a service')
+    .example('konor key create ana --operator --expires 90d > ana.key', 'Create a key with every right')
+    .example('konor key create bo --team shop > bo.key', "Create a key with a team's roles")
+    .example('konor key create dashboard --operator --read-only', 'Create a key that may read everything')
     .next('set KONOR_API_KEY, or run konor context set NAME --url URL --api-key-file FILE.')
-    .run(async (session, name: string, { readOnly, team, person, expires }: CreateOptions) => {
-      const body = { name, readOnly, teams: team, person, expires }
+    .run(async (session, name: string, { readOnly, operator, team, person, expires }: CreateOptions) => {
+      const body = { name, readOnly, operator, teams: team, person, expires }
       const created = await session.client().post<NewApiKey>('/api/v1/keys', body)
       await session.print({ data: created, names: [`key/${name}`], text: () => `${created.key}\n` })
-      // The key already exists, so a failed read must not fail the command.
-      const namespaces = await session
-        .client()
-        .get<{ items: unknown[] }>('/api/v1/namespaces', { limit: '1' })
-        .catch(() => undefined)
-      const who = await session
-        .client()
-        .get<WhoView>('/api/v1/whoami')
-        .catch(() => undefined)
-      const scope =
-        namespaces?.items.length === 0 && who?.strictAccess !== true
-          ? 'all paths'
-          : 'the paths that Namespaces grant to its teams'
-      const what = `has ${created.readOnly ? 'read-only' : 'read-write'} access to ${scope}`
       const end = created.expiresAt === undefined ? 'it is revoked' : created.expiresAt
-      session.io.note(`key/${name} ${what} until ${end}; the key is not shown again`)
+      session.io.note(`key/${name} ${rightsText(created)}`)
+      session.io.note(`it is valid until ${end}; the key is not shown again`)
     })
+}
+
+function rightsText({ id, operator, readOnly, teams, roles = [] }: NewApiKey): string {
+  if (operator) return readOnly ? 'may read everything' : 'is an operator, with every right'
+  if (roles.length > 0)
+    return `is ${formatNames(
+      roles.map(({ role, path }) => `${role} at ${path}`),
+      ROLES_NAMED_MAX,
+    )}`
+  const [team] = teams
+  return team === undefined
+    ? `has no role. List ${id} in a Team that a Namespace names, or create a key with --team or --operator`
+    : `has no role yet. Grant one with roles: { editor: [${team}] } in a Namespace`
+}
+
+/** Returns the tokens with which nodes can still join. */
+async function tokensOf(session: Session, creator: string): Promise<readonly TokenView[]> {
+  const tokens = await session.client().list<TokenView>('/api/v1/tokens')
+  return tokens.filter(
+    ({ by, state, ephemeral }) =>
+      by === creator && (state === 'active' || (state === 'exhausted' && ephemeral)),
+  )
 }

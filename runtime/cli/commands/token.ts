@@ -107,7 +107,7 @@ function declareCreate(token: CliCommand): void {
         .flat()
         .join(' ')
       session.io.note(
-        `token ${created.id}: ${uses}${options.ephemeral ? ' at a time' : ''} may join ${what} until ${created.expiresAt}`,
+        `token ${created.id}: ${uses}${options.ephemeral ? ' at a time' : ''} may join ${what} until ${created.expiresAt}${created.expiresWithKey ? ', when your API key expires' : ''}`,
       )
       warnOfLoopback(session.io, created)
       // Repeat the token only on a terminal that already shows it. A script's standard error is often a log.

@@ -30,7 +30,7 @@ function defaultAccessText({ elsewhere, strictAccess }: WhoView): string {
   if (strictAccess === true)
     return 'strict access is on: only operators can access paths outside a Namespace\n'
   const may = elsewhere === 'viewer' ? 'read them' : 'read and change them'
-  return `paths outside a Namespace are open to every API key: you may ${may}\n`
+  return `you are exempt from strict access, so paths outside a Namespace are open: you may ${may}\n`
 }
 
 const ROLE_COLUMNS = [

@@ -141,7 +141,7 @@ export const tokenColumns: readonly Column<TokenView>[] = [
 export const apiKeyColumns: readonly Column<ApiKeyView>[] = [
   { title: 'ID', cell: key => key.id },
   { title: 'STATE', cell: key => key.state },
-  { title: 'ACCESS', cell: key => (key.readOnly ? 'read-only' : 'read-write') },
+  { title: 'ACCESS', cell: key => accessText(key) },
   { title: 'TEAMS', cell: key => key.teams.join(',') },
   { title: 'USER', cell: key => key.person, wide: true },
   { title: 'BY', cell: key => key.by, wide: true },
@@ -255,4 +255,9 @@ function outcomesText(groups: readonly Outcome[], namedMax = OUTCOMES_NAMED_MAX)
     .map(one => ('group' in one ? `${one.group}:${positionText(one)}` : `${one.path}:${one.outcome}`))
     .join(',')
   return more <= 0 ? text : `${text},+${more}`
+}
+
+function accessText({ readOnly, operator, exempt }: ApiKeyView): string {
+  const kind = operator ? ' (operator)' : exempt ? ' (exempt)' : ''
+  return `${readOnly ? 'read-only' : 'read-write'}${kind}`
 }

@@ -80,7 +80,7 @@ A missing listed process still fails with health checks, because it stalls every
 
 ## Central
 
-These findings describe the central that answers. Under \`--strict-access\`, only operators see them.
+These findings describe the central that answers. Under strict access, only operators see them.
 
 ${tableOf(CENTRAL_CODES)}
 `

@@ -58,10 +58,7 @@ function readPem(file: string): Buffer {
   }
 }
 
-/**
- * Returns undefined for the default mode, in which paths outside a Namespace are open and the root key is the only
- * operator.
- */
+/** Returns undefined if neither setting is given. */
 export function accessSettings(settings: Settings): AccessMode | undefined {
   const strict = settings.isOn('strict-access')
   const operators = settings.text('operators') ?? null

@@ -197,7 +197,7 @@ const CENTRAL_SETTINGS: readonly SettingDeclaration[] = [
   {
     name: 'strict-access',
     type: 'switch',
-    help: 'Allow only operators to access anything outside a Namespace. Set the same value on every central.',
+    help: 'In an upgraded cluster, end the exemption of earlier keys and Teams from strict access, for good. A new cluster is always strict.',
   },
   {
     name: 'operators',

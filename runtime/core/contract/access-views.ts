@@ -13,6 +13,11 @@ import {
 } from '../manifest/json-schema.ts'
 import type { JobView } from './job-views.ts'
 
+export const operatorKey = {
+  ...boolean,
+  description: 'whether the key has every right of the root key. With `readOnly`, it may read everything',
+}
+
 export const apiKeySchema = object(
   {
     id: text('the key name, shown as `key/ID` in the audit log'),
@@ -23,6 +28,12 @@ export const apiKeySchema = object(
   },
   {
     person: text('the user who owns the key'),
+    operator: operatorKey,
+    exempt: {
+      ...boolean,
+      description:
+        'true for a key from before the upgrade to 0.10, which may access paths outside Namespaces',
+    },
     /** Absent for the root key. */
     createdAt: time,
     /** Absent if the key does not expire. */
@@ -38,7 +49,12 @@ export const keyOwner = text(
 
 export const newApiKeySchema = object(
   { id: text(), key: text(), readOnly: boolean, teams: array(text()) },
-  { person: keyOwner, expiresAt: time },
+  {
+    person: keyOwner,
+    expiresAt: time,
+    operator: operatorKey,
+    roles: { ...array(object({ path: text(), role: text() })), description: 'the roles of the new key' },
+  },
 )
 /** The response to creating an API key. No other response contains the secret. */
 export interface NewApiKey extends Infer<typeof newApiKeySchema> {}

@@ -85,7 +85,7 @@ export const CENTRAL_CODES = {
   'no-tls': { warn: 'The API has no certificate, and `--public-url` names no HTTPS proxy.' },
   certificate: { warn: 'A TLS certificate of the API or of NATS expires soon.' },
   'low-disk': { warn: 'The data disk is nearly full.' },
-  'open-access': { warn: 'Central runs without `--strict-access`.' },
+  'open-access': { warn: 'An upgraded cluster still exempts its earlier keys and Teams from strict access.' },
   'root-key': {
     warn: "The root key started most of the last week's newest 20 jobs. Those of the Helm chart's setup do not count.",
   },

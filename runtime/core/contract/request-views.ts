@@ -112,7 +112,7 @@ export const whoSchema = object(
     unless: text('why the caller may not change the resource in `about`'),
     strictAccess: {
       ...boolean,
-      description: 'true if only operators may access paths outside any Namespace',
+      description: 'true unless the caller is exempt from strict access, in an upgraded cluster',
     },
     warning: text("a warning about the caller's permissions"),
   },

@@ -26,7 +26,10 @@ export interface TokenView extends Infer<typeof tokenSchema> {}
 
 export const newTokenSchema = object(
   { id: text(), token: text(), uses: integer, expiresAt: time },
-  { address: text('the address of central that is embedded in the token') },
+  {
+    address: text('the address of central that is embedded in the token'),
+    expiresWithKey: flag("true if the expiry of the caller's API key limits the token"),
+  },
 )
 /** The response to creating a join token. */
 export interface NewToken extends Infer<typeof newTokenSchema> {}

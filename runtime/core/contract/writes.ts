@@ -228,6 +228,7 @@ export interface AccessWrites {
     request: {
       readonly name: string
       readonly readOnly?: boolean
+      readonly operator?: boolean
       readonly teams?: readonly string[]
       /** The owning user. All of a user's keys and tokens count as one identity. */
       readonly person?: string
@@ -236,7 +237,7 @@ export interface AccessWrites {
     caller: Caller,
   ): Promise<NewApiKey>
   /** For `person/NAME`, locks out the user's browser sessions, tokens and keys until `allowUser`. */
-  revokeApiKey(id: string, caller: Caller): Promise<void>
+  revokeApiKey(id: string, caller: Caller, options?: { readonly keepTokens?: boolean }): Promise<void>
   /** Lifts a lockout. The user's browsers must sign in again. */
   allowUser(name: string, caller: Caller): Promise<void>
   /** Replaces the root key, which must be the caller. The old key stops working. */

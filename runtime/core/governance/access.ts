@@ -20,13 +20,18 @@ export function hasOwnership(view: StateView): boolean {
   return accessOf(view) !== undefined
 }
 
-/** Returns true if everything outside a Namespace is restricted to operators. */
+/** Returns true if everything outside a Namespace is restricted to operators. See also `User.isStrict`. */
 export function isStrict(view: StateView): boolean {
   return accessOf(view)?.strict === true
 }
 
+/** Returns true once a leader has recorded the rules of fold version 36. */
+export function isClosed(view: StateView): boolean {
+  return accessOf(view)?.closedSeq !== undefined
+}
+
 /**
- * Returns true if callers need roles. `--operators` implies this, because any key could otherwise add itself to that
+ * Returns true if all callers need roles. `--operators` implies this, because any key could otherwise add itself to that
  * team.
  */
 export function isGoverned(view: StateView): boolean {

@@ -37,8 +37,19 @@ export const BANK = {
 const WAIT = { prefer: 'wait=60' }
 const withMessage = (what: string) => ({ ...WAIT, 'konor-message': `${PRIVATE}-message-of-${what}` })
 
-export async function markedCluster(t: ExecutionContext, isStrict: boolean) {
-  const central = await startTestCentral(t, { access: { strict: isStrict, operators: null } })
+/**
+ * `exempt`: every key is exempt from strict access. `upgraded`: the cluster has no Namespace, and only the bank's key
+ * is exempt.
+ */
+export type Mode = 'strict' | 'exempt' | 'upgraded'
+
+export async function markedCluster(t: ExecutionContext, mode: Mode) {
+  const dataDir = tempDir(t)
+  const earlier = await startTestCentral(t, { dataDir, closesAccess: mode === 'strict' })
+  const bankKey = (await earlier.root('POST', 'keys', { name: BANK.apiKey, teams: [BANK.team] })).body.key
+  if (mode === 'upgraded') await earlier.close()
+  const central = mode === 'upgraded' ? await startTestCentral(t, { dataDir, closesAccess: true }) : earlier
+  const namespace = mode === 'upgraded' ? undefined : BANK.namespace
   const must =
     (ask: ApiCall): ApiCall =>
     async (...request) => {
@@ -50,14 +61,14 @@ export async function markedCluster(t: ExecutionContext, isStrict: boolean) {
   const createKey = async (name: string, ...teams: string[]): Promise<string> =>
     String((await root('POST', 'keys', { name, teams })).body.key)
   const keys = {
-    bank: await createKey(BANK.apiKey, BANK.team),
+    bank: String(bankKey),
     shop: await createKey('shop-admin', 'shop'),
     nobody: await createKey('nobody'),
   }
-  await root('POST', 'apply', declarations(tempDir(t)), WAIT)
+  await root('POST', 'apply', declarations(tempDir(t), namespace), WAIT)
   const bank = must(central.withKey(keys.bank))
 
-  const binds = { group: BANK.group, labels: { role: NAMED }, namespace: BANK.namespace }
+  const binds = { group: BANK.group, labels: { role: NAMED }, namespace }
   const token = (await bank('POST', 'tokens', binds, withMessage('token'))).body
   await startRejectingProcess(t, token.token)
   const set = (value: unknown, what: string) =>
@@ -80,20 +91,25 @@ export async function markedCluster(t: ExecutionContext, isStrict: boolean) {
     request: String(request.id),
     token: String(token.id),
   }
-  return { ...central, root, bank, keys, ids }
+  return { ...central, root, bank, keys, ids, hasNamespaces: namespace !== undefined }
 }
 
-function declarations(sourceDirectory: string): string {
-  const { namespace, team } = BANK
+function declarations(sourceDirectory: string, namespace: string | undefined): string {
+  const { team } = BANK
   const owned = (line: string): string =>
-    manifests(line).replace(/^(metadata: .*)\}$/m, `$1,"namespace":"${namespace}"}`)
+    namespace
+      ? manifests(line).replace(/^(metadata: .*)\}$/m, `$1,"namespace":"${namespace}"}`)
+      : manifests(line)
+  const namespaces = [
+    'Namespace /shop { approvals: 0, roles: { admin: [shop] } }',
+    `Namespace ${namespace} { approvals: 0, roles: { admin: [${team}] }, quota: { deployments: 5 } }`,
+  ]
   const form = '{ properties: { note: { type: string } } }'
   return [
     manifests(
-      'Namespace /shop { approvals: 0, roles: { admin: [shop] } }',
+      ...(namespace ? namespaces : []),
       'ConfigSet /shop/app { entries: { limit: 1 } }',
       'Group shop { sets: [/shop/app], policy: eventual }',
-      `Namespace ${namespace} { approvals: 0, roles: { admin: [${team}] }, quota: { deployments: 5 } }`,
       `Team ${team} { members: [${BANK.apiKey}] }`,
       `ConfigSet ${BANK.set} { entries: { limit: 1, ${BANK.key}: ${PRIVATE}-value } }`,
       `Schema ${BANK.schema} { schema: { description: ${PRIVATE}-description } }`,

@@ -33,6 +33,12 @@ export function namespacesOf(
   return found.length === 0 && isStrict(view) ? [FALLBACK_NAMESPACE] : found
 }
 
+/** Returns the Namespaces that decide what a user may do at a path. Without any, the user may do everything. */
+export function namespacesFor(view: StateView, person: User, path: string): readonly Namespace[] {
+  const found = namespacesOf(view, path)
+  return found.length === 0 && person.isStrict ? [FALLBACK_NAMESPACE] : found
+}
+
 /**
  * Returns the rules at a path with the Namespace that names each, outermost first. `inherit: false` does not exclude
  * rules.

@@ -16,10 +16,23 @@ import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { ConfigSetDocument, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { RequestDraft } from '../../../actors/request/statechart.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
-import { groupPaths, isStrict, ownerOf } from './access.ts'
-import { hasRoleEverywhere, isAtLeast, namespacePaths, namespacesOf, roleIn } from './namespaces.ts'
-import { EVERYONE, isUser, type User, userOf } from './user.ts'
-import type { Reader, Role, RoleAt, DeploymentVisibility } from './vocabulary.ts'
+import { groupPaths, ownerOf } from './access.ts'
+import {
+  hasRoleEverywhere,
+  isAtLeast,
+  namespacePaths,
+  namespacesFor,
+  namespacesOf,
+  roleIn,
+} from './namespaces.ts'
+import { EVERYONE, isAuthor, isUser, type User, userOf } from './user.ts'
+import {
+  type Reader,
+  type Role,
+  type RoleAt,
+  type DeploymentVisibility,
+  schemaPathFor,
+} from './vocabulary.ts'
 
 /** Represents paths in no Namespace, which are open to every caller, or only to operators with strict access. */
 const ROOT = '/'
@@ -72,10 +85,10 @@ const IDENTITY_KINDS: ReadonlySet<string> = new Set(['key', 'person', 'team'])
  * @param past the historical state being read, if any. Roles always come from `view`.
  */
 export function readerOf(view: StateView, principal: string, past?: StateView): Reader {
-  // Every key may change every offer in this case, so `for` only filters its lists.
-  if (namespacePaths(view).length === 0 && !isStrict(view))
-    return { ...SEES_ALL, seesOffer: name => isOfferedTo(view, principal, offerAt(view, name)?.spec ?? {}) }
   const person = userOf(view, principal)
+  // The caller may change every offer in this case, so `for` only filters its lists.
+  if (!person.isStrict && namespacePaths(view).length === 0)
+    return { ...SEES_ALL, seesOffer: name => isOfferedTo(view, principal, offerAt(view, name)?.spec ?? {}) }
   return person.isOperator ? SEES_ALL : new RoleReader({ view, person, past })
 }
 
@@ -101,7 +114,7 @@ class RoleReader implements Reader {
     this.#view = view
     this.#past = past
     this.#user = person
-    this.isStrict = isStrict(view)
+    this.isStrict = person.isStrict
     this.#seesAll = moment?.seesAll
   }
 
@@ -119,7 +132,7 @@ class RoleReader implements Reader {
   }
 
   readonly may = (role: Role, path: string): boolean => {
-    const namespaces = namespacesOf(this.#view, path)
+    const namespaces = namespacesFor(this.#view, this.#user, path)
     return namespaces.length === 0 || isAtLeast(roleIn(namespaces, this.#user), role)
   }
 
@@ -142,14 +155,17 @@ class RoleReader implements Reader {
     )
   }
 
-  readonly isSelf = (principal: string): boolean =>
-    isUser(principal) && userOf(this.#view, principal).identity === this.#user.identity
+  readonly isSelf = (principal: string): boolean => {
+    const { principal: own, identity, since } = this.#user
+    if (principal === own) return (this.#seq ?? Infinity) >= (since?.seq ?? 0)
+    return isUser(principal) && userOf(this.#view, principal).identity === identity
+  }
 
   readonly seesJob = (job: JobContext): boolean => {
     const subjects = [...jobSubjects(job), ...job.groups.map(groupAddress)]
     const listed: readonly string[] = subjects.length > 0 ? subjects : (job.visibleWith ?? [])
     if (listed.some(this.asOf(job.createdSeq).mayList)) return true
-    return (subjects.length === 0 && !this.isStrict) || this.isSelf(job.by)
+    return (subjects.length === 0 && !this.isStrict) || this.asOf(job.createdSeq).isSelf(job.by)
   }
 
   readonly mayList = (text: string): boolean => {
@@ -190,7 +206,8 @@ class RoleReader implements Reader {
     const access = this.#allOrNothingAccess(address)
     if (access !== undefined || this.seesAll) return access ?? true
     if (hasKind(address, 'job')) return this.#readsJob(contextAt(this.#past ?? this.#view, address))
-    if (hasKind(address, 'token') && this.isSelf(contextAt(this.#view, address)?.by ?? '')) return true
+    const token = hasKind(address, 'token') ? contextAt(this.#view, address) : undefined
+    if (token !== undefined && this.asOf(token.createdSeq ?? 0).isSelf(token.by)) return true
     const scopes = this.#scopesOf(address)
     return scopes.length > 0 && scopes.every(({ readBy }) => readBy.every(this.#isViewer))
   }
@@ -198,9 +215,8 @@ class RoleReader implements Reader {
   #readsJob(job: JobContext | undefined): boolean {
     if (job === undefined) return false
     const subjects = jobSubjects(job).filter(address => !this.isClusterWide(address))
-    return (
-      this.isSelf(job.by) || (subjects.length > 0 && subjects.every(this.asOf(job.createdSeq).mayReadText))
-    )
+    const then = this.asOf(job.createdSeq)
+    return then.isSelf(job.by) || (subjects.length > 0 && subjects.every(then.mayReadText))
   }
 
   /** Requests, offers and resources at a path are visible in full or not at all. Undefined for other kinds. */
@@ -209,7 +225,20 @@ class RoleReader implements Reader {
     const offer = OFFER_ADDRESS_PATTERN.exec(address)?.[1]
     if (offer !== undefined) return this.seesOffer(offer)
     const path = PATH_ADDRESSED_KINDS.has(kindOf(address)) ? `/${pathAfterKind(address)}` : address
-    return isPath(path) ? this.#isViewer(path) : undefined
+    if (!isPath(path)) return undefined
+    return this.#isViewer(path) || (hasKind(address, 'schema') && this.#isBoundBy(path))
+  }
+
+  /** Whether a Schema applies in a Namespace in which the caller has a role. */
+  #isBoundBy(schema: string): boolean {
+    return namespacePaths(this.#view).some(at => {
+      const named = namespacesOf(this.#view, at).flatMap(({ path, spec }) =>
+        typeof spec.schema === 'object' ? Object.keys(spec.schema).map(name => `${path}/${name}`) : [],
+      )
+      return [at, ...named].some(
+        path => schemaPathFor(namespacesOf(this.#view, path), path) === schema && this.#isViewer(path),
+      )
+    })
   }
 
   /** A read of the past needs access to the resource as it was and as it is. */
@@ -275,7 +304,7 @@ function isSharedWith(view: StateView, { teams }: User, path: string): boolean {
 }
 
 /**
- * A change request is visible to its authors, to editors of all of its paths, and to publishers of any of them, who
+ * A change request is visible to authors who may view its paths, to editors of all of its paths, and to publishers of any of them, who
  * review it. No role grants access to a request without paths.
  */
 function maySeeRequest(
@@ -286,12 +315,12 @@ function maySeeRequest(
 ): boolean {
   const request = view.get(address)
   if (request === undefined) return false
-  const { authors, base, affects = [] } = contextOf(request)
+  const { base, affects = [] } = contextOf(request)
   const paths = requestPaths(view, { base })
-  if (authors.some(by => userOf(view, by).identity === person.identity)) return true
+  if (isAuthor(view, person, contextOf(request)) && paths.every(path => may('viewer', path))) return true
   if (affects.some(path => may('publisher', path))) return true
   if (paths.length === 0) return false
-  const governed = paths.filter(path => namespacesOf(view, path).length > 0)
+  const governed = paths.filter(path => namespacesFor(view, person, path).length > 0)
   return governed.every(path => may('editor', path)) || governed.some(path => may('publisher', path))
 }
 
@@ -300,7 +329,7 @@ export function rolesOf(view: StateView, principal: string, isReader: boolean): 
   const governed = namespacePaths(view)
   const person = userOf(view, principal)
   const everywhere: RoleAt = { path: '/', role: isReader ? 'viewer' : 'admin' }
-  if ((governed.length === 0 && !isStrict(view)) || person.isOperator) return [everywhere]
+  if ((governed.length === 0 && !person.isStrict) || person.isOperator) return [everywhere]
   return governed.flatMap(path => {
     const role = roleIn(namespacesOf(view, path), person)
     return role === undefined ? [] : [{ path, role }]
@@ -331,7 +360,7 @@ export function isPathHidden(view: StateView, principal: string, path: string): 
 export function viewDenied(what: string): KonorError {
   return new KonorError(
     'KONOR_ENGINE_DENIED',
-    `permission denied: your roles do not allow you to view ${what}. Contact the owner or an operator`,
+    `permission denied: your roles do not allow you to view ${what}. That needs the viewer role, which an admin grants in \`roles\` of a Namespace, or an operator's key. \`konor whoami\` lists your roles`,
   )
 }
 

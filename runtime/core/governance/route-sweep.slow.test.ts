@@ -221,7 +221,9 @@ async function sweepReads(t: ExecutionContext, cluster: Cluster, markers: readon
     const urls = urlsOf(cluster, operation, seqs).filter(url => !/^\/api\/v1\/events.*group=/.test(url))
     const { status } = await call(cluster, rootKey, 'GET', urls[0] ?? '')
     t.true(
-      status === 200 || WITHOUT_DATA.test(operation.id),
+      status === 200 ||
+        WITHOUT_DATA.test(operation.id) ||
+        (!cluster.hasNamespaces && /namespaces|quotas/.test(operation.id)),
       `${operation.id} answers the root key ${status}`,
     )
     for (const url of urls) {
@@ -266,10 +268,11 @@ async function sweepWrites(t: ExecutionContext, cluster: Cluster): Promise<void>
   }
 }
 
-for (const isStrict of [false, true])
-  test(`no route reveals or changes another team's state, with strict access ${isStrict ? 'on' : 'off'}`, async t => {
+for (const mode of ['strict', 'exempt', 'upgraded'] as const)
+  test(`no route reveals or changes another team's state, in the mode ${mode}`, async t => {
     t.timeout(120_000)
-    const cluster = await markedCluster(t, isStrict)
+    const isStrict = mode !== 'exempt'
+    const cluster = await markedCluster(t, mode)
     await cluster.root('POST', 'freeze')
     await cluster.root('POST', 'thaw')
     await sweepReads(t, cluster, isStrict ? [PRIVATE, NAMED] : [PRIVATE])
@@ -280,7 +283,7 @@ for (const isStrict of [false, true])
 
 test("reusing a deleted group's name grants no access to its history", async t => {
   t.timeout(120_000)
-  const cluster = await markedCluster(t, false)
+  const cluster = await markedCluster(t, 'exempt')
   const { root, bank, keys, withKey } = cluster
   const past = Number((await root('GET', 'records')).body.last)
   await bank('DELETE', `groups/${BANK.group}?force=true`, undefined, { prefer: 'wait=60' })

@@ -1,8 +1,9 @@
 import { type Address, kindOf, pathAfterKind } from '../../../actors/domain/address.ts'
 import { CLUSTER, userAddress } from '../../../actors/domain/addresses.ts'
+import type { RequestContext } from '../../../actors/request/statechart.ts'
 import { type ActorRecord, contextOf, isDone, isInState, contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { accessOf, ownerOf, declaredDocuments } from './access.ts'
+import { accessOf, isGoverned, isStrict, ownerOf, declaredDocuments } from './access.ts'
 import { ruleText } from './claim-rules.ts'
 import type { TeamSpec } from './vocabulary.ts'
 
@@ -13,12 +14,16 @@ export interface User {
   /** The same for all of a user's keys and tokens, so that no user counts twice. */
   readonly identity: string
   readonly teams: ReadonlySet<string>
-  /** Admin everywhere. True for the root key, the `--operators` team, unowned Sources and central itself. */
+  /** Admin everywhere. True for the root key, an operator's key, the `--operators` team, unowned Sources and central itself. */
   readonly isOperator: boolean
   /** For a Source, its owning Namespace. */
   readonly adminOf?: string
   /** True for a read-only key, regardless of its teams' roles. */
   readonly isReader: boolean
+  /** The user has no rights outside Namespaces. False only in an upgraded cluster, for its earlier keys and Teams. */
+  readonly isStrict: boolean
+  /** The key's creation. Earlier records with its name belong to another key. */
+  readonly since?: { readonly seq: number; readonly wallMs: number }
 }
 
 /** The team of every API key, and of every user whose claims match some team. */
@@ -48,13 +53,18 @@ export function userOf(view: StateView, principal: string): User {
       teams: new Set([EVERYONE, name]),
       isOperator: false,
       isReader: false,
+      isStrict: name === EVERYONE ? isStrict(view) : hasStrictTeams(view, [name]),
     }
   const own = isUser(principal) ? view.get(principal as Address<'key'>) : undefined
   const key = own === undefined ? undefined : contextOf(own)
   const identity = identityOf(view, key?.person ?? name)
+  const mode = {
+    isStrict: isStrict(view) || key?.createdSeq !== undefined,
+    ...(key?.createdSeq !== undefined && { since: { seq: key.createdSeq, wallMs: key.createdAtMs } }),
+  }
   // Approvals made with a key that has since been revoked no longer count.
   if (own !== undefined && (isDone(own) || isLockedOut(view, identity)))
-    return { principal, identity, teams: new Set(), isOperator: false, isReader: true }
+    return { principal, identity, teams: new Set(), isOperator: false, isReader: true, ...mode }
   const joined = teamsWhere(view, ({ members = [] }) => members.includes(name))
   const teams = [...(key?.teams ?? []), ...joined]
   const isRoot = key === undefined && (principal === 'system' || isRootKey(view, name))
@@ -62,8 +72,9 @@ export function userOf(view: StateView, principal: string): User {
     principal,
     identity,
     teams: new Set([EVERYONE, ...teams]),
-    isOperator: isRoot || (key?.readOnly === false && hasOperators(view, teams)),
+    isOperator: isRoot || key?.isOperator === true || (key?.readOnly === false && hasOperators(view, teams)),
     isReader: key?.readOnly === true,
+    ...mode,
   }
 }
 
@@ -71,7 +82,14 @@ export function userOf(view: StateView, principal: string): User {
 function sourceAsUser(view: StateView, principal: string): User {
   const adminOf = ownerOf(view, principal as Address)
   const rights = adminOf === undefined ? { isOperator: true } : { isOperator: false, adminOf }
-  return { principal, identity: principal, teams: new Set([EVERYONE]), isReader: false, ...rights }
+  return {
+    principal,
+    identity: principal,
+    teams: new Set([EVERYONE]),
+    isReader: false,
+    isStrict: isStrict(view),
+    ...rights,
+  }
 }
 
 /** Resolves an SSO user. A user in no team has no permissions, not even those of `everyone`. */
@@ -89,7 +107,18 @@ function signedInUser(view: StateView, principal: string): User {
     teams: new Set(joined.length === 0 ? [] : [EVERYONE, ...joined]),
     isOperator: hasOperators(view, joined),
     isReader: joined.length === 0,
+    isStrict: hasStrictTeams(view, joined),
   }
+}
+
+function hasStrictTeams(view: StateView, teams: readonly string[]): boolean {
+  const exempt = accessOf(view)?.exemptTeams
+  return isStrict(view) || (exempt !== undefined && !teams.some(team => exempt.includes(team)))
+}
+
+/** Returns true if roles limit this user. */
+export function needsRoles(view: StateView, person: User): boolean {
+  return !person.isOperator && (person.isStrict || isGoverned(view))
 }
 
 function hasOperators(view: StateView, teams: readonly string[]): boolean {
@@ -189,4 +218,15 @@ export function sameIdentityAs(view: StateView, principal: string): (other: stri
     known.set(other, isSame)
     return isSame
   }
+}
+
+/** Returns true if the user wrote a change request. A key that only has the name of an earlier author did not. */
+export function isAuthor(
+  view: StateView,
+  { principal, identity, since }: User,
+  { authors, changedAtMs }: Pick<RequestContext, 'authors' | 'changedAtMs'>,
+): boolean {
+  return authors.some(by =>
+    by === principal ? changedAtMs >= (since?.wallMs ?? 0) : userOf(view, by).identity === identity,
+  )
 }

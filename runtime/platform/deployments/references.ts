@@ -1,7 +1,13 @@
 import type { OutputReference, DeploymentOperation } from '../../../actors/deployment/context.ts'
 import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
-import { approvalsIn, isAtLeast, namespacesOf, roleIn } from '../../core/governance/namespaces.ts'
+import {
+  approvalsIn,
+  isAtLeast,
+  namespacesFor,
+  namespacesOf,
+  roleIn,
+} from '../../core/governance/namespaces.ts'
 import { isUser, userOf } from '../../core/governance/user.ts'
 import { readerOf } from '../../core/governance/reader.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
@@ -86,9 +92,10 @@ export function noSuchOutput({ path, output }: OutputReference, keys: readonly s
  * without approval, or if both deployments pass the same approval gate.
  */
 function needsNoShare(view: StateView, by: string, dependent: string, path: string): boolean {
-  const namespaces = namespacesOf(view, path)
+  const person = userOf(view, by)
+  const namespaces = namespacesFor(view, person, path)
   if (!isUser(by) || namespaces.length === 0) return true
-  const role = roleIn(namespaces, userOf(view, by))
+  const role = roleIn(namespaces, person)
   const isNear = namespacesOf(view, dependent)[0]?.path === namespaces[0]?.path
   return isAtLeast(role, isNear || approvalsIn(namespaces) === 0 ? 'editor' : 'publisher')
 }

@@ -28,7 +28,7 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
   const actors: StateReads['actors'] = (page, filter) =>
     reads.actors(page, { ...filter, keep: address => reader.mayList(address) })
   const document: StateReads['document'] = (kind, name) => {
-    if (isPath(name)) requirePathAccess(reader, name)
+    if (isPath(name) && !listed(reader, kind)(name)) throw viewDenied(name)
     // As in the catalog, an offer for other teams is not found.
     if (kind === 'offer') always.offer(name)
     requireListed(reader, kind, name)

@@ -7,7 +7,7 @@ import { holdLease } from '../../core/leader/lease.ts'
 import type { RunningLeader, SealingLeader } from '../../core/leader/leader.ts'
 import type { OpenedKernel } from '../../core/leader/open-kernel.ts'
 import { startStepRunner, type StepExecutor } from '../../core/leader/step-runner.ts'
-import { isStrict } from '../../core/governance/access.ts'
+import { claimedAccess } from './claimed-access.ts'
 import { PRESETS } from '../../network/gossip/core/config.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { derivedRing } from '../../lib/sealing/key-ring.ts'
@@ -229,12 +229,12 @@ async function openMember(
 async function claim(
   leader: RunningLeader,
   clusterId: string,
-  { apiKey, arrival, access, logger }: ComposeOptions,
+  options: ComposeOptions,
   body: { readonly central?: string; readonly role?: Role },
 ): Promise<void> {
   const system = { by: 'system', scopes: ['system'] }
-  if (isStrict(leader.view) && access?.strict !== true)
-    logger.warn({}, 'strict access is now disabled, because this central runs without --strict-access')
+  const { apiKey, arrival } = options
+  const access = claimedAccess(leader, options)
   const mode = access === undefined ? {} : { access: { ...access } }
   const thaws = body.role === 'take-over' ? arrival?.thaws : undefined
   const freeze = thaws && { frozen: true, ...(thaws === 'automatically' && { isAutomatic: true }) }

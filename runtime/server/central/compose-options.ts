@@ -75,6 +75,8 @@ export interface ComposeOptions extends SliceLimit {
   readonly checkpointRecords?: number
   /** Applies to the cluster while this central is the leader. */
   readonly access?: AccessMode | undefined
+  /** Without this, a simulated cluster keeps the access rules of one that no leader has upgraded. */
+  readonly closesAccess?: boolean
   /** As `CheckpointerOptions.keepHistoryMs`. */
   readonly keepHistoryMs?: number
   /** How long after startup no node is marked suspect. Defaults to the failure detection bound. */

@@ -118,8 +118,10 @@ function openRehearsals(
     version,
     newId: () => newId(clock, random),
     // Without access control all keys count as one caller.
-    callerOf: principal =>
-      isGoverned(leader.view) ? userOf(leader.view, principal) : { identity: '', isOperator: true },
+    callerOf(principal) {
+      const user = userOf(leader.view, principal)
+      return isGoverned(leader.view) || user.isStrict ? user : { identity: '', isOperator: true }
+    },
     async setupOf(sources, principal) {
       const documents = parseManifests(sources, registry.kinds, { deferChecks: true })
       const { diff } = await control.preview(sources, { principal, scopes: ['read'] }, { request: false })

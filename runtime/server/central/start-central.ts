@@ -61,6 +61,8 @@ export interface CentralOptions extends RestOptions, CheckSettings {
   readonly valueKeysFile?: string
   /** Applies to the cluster while this central is the leader. */
   readonly access?: AccessMode | undefined
+  /** Defaults to true. Tests pass false to create the keys that an upgraded cluster exempts from strict access. */
+  readonly closesAccess?: boolean
   /** How long journal history is retained. */
   readonly keepHistoryMs?: number
   /** As `OperationsOptions.backupAgeMsMax`. */
@@ -143,6 +145,7 @@ async function open(
   const { conditions, tls } = operations
   const { control, leader, links, linkAddress, gossip } = await leadWhenDiskHasSpace(
     {
+      closesAccess: true,
       ...options,
       journal,
       keys,

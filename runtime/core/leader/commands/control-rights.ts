@@ -12,7 +12,6 @@ import { tokenLabelsOf, checkOwnsMachines } from './machine-rights.ts'
 import { checkEditor, checkPaths, operatorsOnly } from './role-checks.ts'
 
 import { checkDeletionApproved } from './approvals.ts'
-import { isStrict } from '../../governance/access.ts'
 import { findMap } from '../../../lib/collections/find-map.ts'
 
 type MaybeRefusal = InputRefusal | undefined
@@ -79,13 +78,13 @@ export function checkNode(view: StateView, person: User, { node }: { readonly no
   const bound = tokenLabelsOf(view, node)
   if (bound !== undefined) return checkOwnsMachines(view, person, bound)
   const groups = Object.keys(contextAt(view, nodeAddress(node))?.groups ?? {})
-  if (groups.length === 0 && isStrict(view)) return operatorsOnly(view, person)
+  if (groups.length === 0 && person.isStrict) return operatorsOnly(view, person)
   return findMap(groups, group => checkGroup(view, person, group))
 }
 
 /** A freeze stops the rollouts of every team. */
 export function checkEveryGroup(view: StateView, person: User): MaybeRefusal {
-  if (isStrict(view)) return operatorsOnly(view, person)
+  if (person.isStrict) return operatorsOnly(view, person)
   if (hasRoleEverywhere(view, person, 'publisher')) return undefined
   return findMap(view.list('group'), record => checkGroup(view, person, contextOf(record).name))
 }

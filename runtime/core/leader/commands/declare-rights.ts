@@ -6,7 +6,7 @@ import { SINCE } from '../../../../actors/domain/fold-version.ts'
 import type { InputRefusal } from '../../../../actors/domain/instruction.ts'
 import { isSameSelector } from '../../../../actors/domain/node-labels.ts'
 import { findMap } from '../../../lib/collections/find-map.ts'
-import { namespacesOf, rollbackNeedsApproval } from '../../governance/namespaces.ts'
+import { namespacesFor, namespacesOf, rollbackNeedsApproval } from '../../governance/namespaces.ts'
 import { type User, userOf } from '../../governance/user.ts'
 import { contextOf, contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -59,7 +59,7 @@ export function checkDeclared(
     (action === UNDO_ACTION ? checkUndo(view, person, body.job.undoes ?? '') : undefined) ??
     checkReferences(view, person, body.references ?? []) ??
     findMap(sets, ({ path, declare }) => {
-      const namespaces = namespacesOf(view, path)
+      const namespaces = namespacesFor(view, person, path)
       if (namespaces.length === 0) return undefined
       // The command checks the whole change request, part of which may already be applied.
       if (request !== undefined) return undefined
@@ -186,7 +186,7 @@ function checkReferences(
   if (person.isOperator) return undefined
   return findMap(references, ({ from, to, needs }) => {
     if (needs === 'order') return undefined
-    const paths = governingPaths(view, to)
+    const paths = governingPaths(view, person, to)
     if (needs === 'control' && paths.length === 0) {
       const message = `${from} refers to ${to}, which is in no Namespace: only an operator may add that reference`
       return { code: 'KONOR_ENGINE_DENIED', message, details: { address: to, needed: 'admin' } }
@@ -197,8 +197,10 @@ function checkReferences(
 }
 
 /** Returns the paths in Namespaces whose roles govern a resource. */
-function governingPaths(view: StateView, address: Address): readonly string[] {
+function governingPaths(view: StateView, person: User, address: Address): readonly string[] {
   const [kind, name, owner] = [kindOf(address), pathAfterKind(address), ownerOf(view, address)]
   const unowned = kind === 'group' ? groupPaths(view, name) : NAMED_BY_PATH.has(kind) ? [`/${name}`] : []
-  return (owner === undefined ? unowned : [owner]).filter(path => namespacesOf(view, path).length > 0)
+  return (owner === undefined ? unowned : [owner]).filter(
+    path => namespacesFor(view, person, path).length > 0,
+  )
 }

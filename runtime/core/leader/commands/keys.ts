@@ -2,21 +2,26 @@ import type { KeyContext } from '../../../../actors/key/statechart.ts'
 import { type Address, pathAfterKind } from '../../../../actors/domain/address.ts'
 import { CLUSTER, keyAddress } from '../../../../actors/domain/addresses.ts'
 import { spawn, send } from '../../../../actors/domain/instruction.ts'
+import { isClosed } from '../../governance/access.ts'
 import { isRootKey } from '../../governance/user.ts'
 import { isDone } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler } from '../../kernel/input.ts'
 import { storeReceipt, idempotent } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
+import { passTokens } from './tokens.ts'
 
 /** Maximum number of active API keys. Authentication compares each request against all of them. */
 export const KEYS_MAX = 1_000
 
-export type CreateKeyBody = Omit<KeyContext, 'createdAtMs' | 'by'>
+export type CreateKeyBody = Omit<KeyContext, 'createdAtMs' | 'createdSeq' | 'by'>
 
-export const createKeyCommand: CommandHandler<CreateKeyBody> = idempotent((view, input, _, position) => {
+export const createKeyCommand: CommandHandler<CreateKeyBody> = idempotent((view, input, at, position) => {
   const key = input.body
   const { name, serial, digest, readOnly, expiresAtMs, teams } = key
-  const whose = key.person === undefined ? {} : { person: key.person }
+  const whose = {
+    ...(key.person !== undefined && { person: key.person }),
+    ...(key.isOperator && { isOperator: key.isOperator }),
+  }
   const audit: Audit = {
     action: 'key.create',
     resource: keyAddress(name),
@@ -44,6 +49,7 @@ export const createKeyCommand: CommandHandler<CreateKeyBody> = idempotent((view,
         expiresAtMs,
         teams: [...teams],
         ...whose,
+        ...(isClosed(view) && { createdSeq: at.seq }),
         by: input.by,
       }),
     ],
@@ -79,13 +85,24 @@ export const rotateRootKeyCommand: CommandHandler<RotateRootKeyBody> = idempoten
   },
 )
 
-export const revokeKeyCommand: CommandHandler<{ readonly name: string }> = (view, input) => {
-  const { name } = input.body
-  const audit: Audit = { action: 'key.revoke', resource: keyAddress(name), detail: {} }
+export interface RevokeKeyBody {
+  readonly name: string
+  /** The caller becomes the creator of the key's valid tokens. */
+  readonly keepsTokens?: true
+}
+
+export const revokeKeyCommand: CommandHandler<RevokeKeyBody> = (view, input, at) => {
+  const { name, keepsTokens } = input.body
+  const audit: Audit = {
+    action: 'key.revoke',
+    resource: keyAddress(name),
+    detail: { ...(keepsTokens && { keepsTokens }) },
+  }
   if (isRootKey(view, name)) {
     const message = `${name} is the root key, which cannot be revoked: replace it with konor key rotate`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { name }, audit)
   }
   if (view.get(keyAddress(name)) === undefined) return notFound('key', name, audit)
-  return { audit, instructions: [send(keyAddress(name), { type: 'REVOKE', expectsReply: true })] }
+  const passed = keepsTokens ? passTokens(view, keyAddress(name), input.by, at) : []
+  return { audit, instructions: [...passed, send(keyAddress(name), { type: 'REVOKE', expectsReply: true })] }
 }

@@ -38,7 +38,7 @@ function check(
   if (person.isOperator || (namespace !== undefined && may(namespace))) return undefined
   const why =
     namespace === undefined
-      ? 'the cluster: when Namespaces exist, this requires the root key or an operator'
+      ? 'the cluster: this requires the root key or an operator'
       : `${namespace}: this requires the ${needed} role there`
   const own = namespacePaths(view).filter(may).slice(0, SUGGESTIONS_MAX)
   const instead = own.length === 0 ? '' : `. For your own nodes, use ${option} ${own.join(' or ')}`

@@ -7,8 +7,7 @@ import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.t
 import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import { FOLD_VERSION, SINCE } from '../../../../actors/domain/fold-version.ts'
 import { type Instruction, send } from '../../../../actors/domain/instruction.ts'
-import { isGoverned } from '../../governance/access.ts'
-import { EVERYONE, memberOf, userOf } from '../../governance/user.ts'
+import { EVERYONE, memberOf, needsRoles, userOf } from '../../governance/user.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'
 import type { DeclareBody } from './declare-body.ts'
@@ -56,7 +55,7 @@ export function recordOpenJoin(
 
 /** Whether roles limit what this principal may do. */
 function isRestricted(view: StateView, by: string, foldVersion: number): boolean {
-  return foldVersion >= SINCE.groupIdentity && isGoverned(view) && !userOf(view, by).isOperator
+  return foldVersion >= SINCE.groupIdentity && needsRoles(view, userOf(view, by))
 }
 
 function isChanged(before: GroupContext | undefined, declared: DeclareBody['groups'][number]): boolean {

@@ -7,7 +7,7 @@ import type { InputRefusal } from '../../../../actors/domain/instruction.ts'
 import { isPreset } from '../../../../actors/domain/policy-presets.ts'
 import { referencedPolicies } from '../../../../policies/resolve-policy.ts'
 import { findMap } from '../../../lib/collections/find-map.ts'
-import { hasOwnership, isStrict, ownerOf } from '../../governance/access.ts'
+import { hasOwnership, ownerOf } from '../../governance/access.ts'
 import { type User, userOf } from '../../governance/user.ts'
 import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -77,8 +77,8 @@ export function checkPolicyOwner(view: StateView, person: User, name: string): M
     if (groups.length + offers.length > 0) return findMap(offers, offer => checkOffer(view, person, offer))
     const author = declaredPolicy(view, name)?.by
     const isOwn = author === undefined || userOf(view, author).identity === person.identity
-    if (isOwn && !isStrict(view)) return undefined
-    const who = isStrict(view) ? 'an operator' : `${author} or an operator`
+    if (isOwn && !person.isStrict) return undefined
+    const who = person.isStrict ? 'an operator' : `${author} or an operator`
     const message = `policy ${name} has no owner and is unused, so only ${who} may change it: set metadata.namespace to give it an owner`
     return { code: 'KONOR_ENGINE_DENIED', message, details: { needed: 'admin' } }
   })

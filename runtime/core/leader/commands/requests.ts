@@ -11,17 +11,18 @@ import {
   send,
 } from '../../../../actors/domain/instruction.ts'
 import { findMap } from '../../../lib/collections/find-map.ts'
-import { hasOwnership, isStrict } from '../../governance/access.ts'
+import { hasOwnership, isClosed } from '../../governance/access.ts'
 import {
   approvalsIn,
   isAtLeast,
   type Namespace,
   namespacePaths,
+  namespacesFor,
   namespacesOf,
   roleIn,
 } from '../../governance/namespaces.ts'
 import { requestWebhookTargets } from '../../governance/webhooks.ts'
-import { type User, userOf } from '../../governance/user.ts'
+import { isAuthor, type User, userOf } from '../../governance/user.ts'
 import { requestPaths, reviewPaths } from '../../governance/reader.ts'
 import {
   type ActorRecord,
@@ -155,7 +156,7 @@ export const requestCommand: CommandHandler<RequestStepBody> = idempotent((view,
 })
 
 function mayBreakGlass(view: StateView, person: User, draft: RequestDraft): boolean {
-  const paths = reviewPaths(view, draft).filter(path => namespacesOf(view, path).length > 0)
+  const paths = reviewPaths(view, draft).filter(path => namespacesFor(view, person, path).length > 0)
   return person.isOperator || (paths.length > 0 && checkPaths(view, person, paths, 'admin') === undefined)
 }
 
@@ -209,10 +210,11 @@ function contentFields(view: StateView, wording: RequestStepBody['wording']) {
 function requireAuthor(
   view: StateView,
   person: User,
-  { id, authors }: Pick<RequestContext, 'id' | 'authors'>,
+  request: Pick<RequestContext, 'id' | 'authors' | 'changedAtMs'>,
 ): InputRefusal | undefined {
-  if (person.isOperator || (namespacePaths(view).length === 0 && !isStrict(view))) return undefined
-  if (authors.some(by => userOf(view, by).identity === person.identity)) return undefined
+  const { id, authors } = request
+  if (person.isOperator || (namespacePaths(view).length === 0 && !person.isStrict)) return undefined
+  if (isAuthor(view, person, request)) return undefined
   const message = `request ${id} changes no path yet, so only its authors can access it`
   return { code: 'KONOR_ENGINE_DENIED', message, details: { authors } }
 }
@@ -233,12 +235,13 @@ export function whyStepRefused(
   { step, id, wording }: RequestStepBody,
   foldVersion: number = FOLD_VERSION,
 ): InputRefusal | undefined {
-  const isAuthor = before?.authors.some(by => userOf(view, by).identity === person.identity) === true
-  if (step === 'approve' && isAuthor) {
+  const isNamesake = before?.authors.some(by => userOf(view, by).identity === person.identity) === true
+  if (step === 'approve' && isNamesake) {
     const message = `${person.principal} is an author of request ${id}: another user must approve it`
     return { code: 'KONOR_REQUEST_OWN', message, details: { authors: before?.authors ?? [] } }
   }
-  if (step === 'withdraw' && isAuthor) return undefined
+  if (step === 'withdraw' && before !== undefined && isAuthor(view, person, before))
+    return isClosed(view) ? checkPaths(view, person, requestPaths(view, before), 'viewer') : undefined
   const pathsOf = ROLE_BY_STEP[step] === 'publisher' ? reviewPaths : requestPaths
   const isOfNoPath = before !== undefined && pathsOf(view, before).length === 0
   const kept = isOfNoPath && step !== 'moved' ? requireAuthor(view, person, before) : undefined
@@ -247,7 +250,7 @@ export function whyStepRefused(
   if (needed === undefined) return undefined
   const paths = [before, wording].flatMap(one => (one === undefined ? [] : pathsOf(view, one)))
   const governed = paths
-    .map(path => ({ path, namespaces: namespacesOf(view, path) }))
+    .map(path => ({ path, namespaces: namespacesFor(view, person, path) }))
     .filter(({ namespaces }) => namespaces.length > 0)
   const refusals = governed.map(({ path, namespaces }) => requireRole(namespaces, person, needed, path))
   // Each path is approved by its own publishers, so a publisher of any one path may approve or reject.
@@ -327,7 +330,7 @@ export function lacksApprovals(view: StateView, request: RequestContext): InputR
 export function whyPublisherRefused(
   view: StateView,
   person: User,
-  request: Pick<RequestContext, 'id' | 'authors' | 'base' | 'affects'>,
+  request: Pick<RequestContext, 'id' | 'authors' | 'changedAtMs' | 'base' | 'affects'>,
   needed: Role,
   foldVersion: number = FOLD_VERSION,
 ): InputRefusal | undefined {

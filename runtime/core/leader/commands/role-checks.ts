@@ -6,11 +6,11 @@ import {
   approvalsIn,
   isAtLeast,
   type Namespace,
-  namespacesOf,
+  namespacesFor,
   FALLBACK_NAMESPACE,
   roleIn,
 } from '../../governance/namespaces.ts'
-import type { User } from '../../governance/user.ts'
+import { EVERYONE, type User } from '../../governance/user.ts'
 import type { Role } from '../../governance/vocabulary.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 
@@ -38,7 +38,7 @@ export function checkPaths(
   needed: Role = 'publisher',
 ): InputRefusal | undefined {
   return findMap(paths, path => {
-    const namespaces = namespacesOf(view, path)
+    const namespaces = namespacesFor(view, person, path)
     return namespaces.length === 0 ? undefined : requireRole(namespaces, person, needed, path)
   })
 }
@@ -47,7 +47,7 @@ export function operatorsOnly(_: StateView, { principal, isOperator }: User): In
   if (isOperator) return undefined
   return {
     code: 'KONOR_ENGINE_DENIED',
-    message: `${principal} may not do this: it affects the whole cluster, so it requires the root key or an operator`,
+    message: `${principal} may not do this: it affects the whole cluster, so it requires the root key or an operator. An operator creates such a key with: konor key create NAME --operator`,
     details: { needed: 'admin' },
   }
 }
@@ -62,7 +62,7 @@ export function requireRole(
   const role = roleIn(namespaces, person)
   if (isAtLeast(role, needed)) return undefined
   if (namespaces[0] === FALLBACK_NAMESPACE) {
-    const message = `${path} is in no Namespace. With strict access only operators may use it, and ${person.principal} is not one`
+    const message = `${path} is in no Namespace, and ${person.principal} needs the ${needed} role there. ${namespaceAdvice(person, needed, path)}`
     return { code: 'KONOR_ENGINE_DENIED', message, details: { path, needed, role: null } }
   }
   const owner = namespaces.find(({ spec }) => spec.owner !== undefined)?.spec.owner
@@ -70,9 +70,22 @@ export function requireRole(
   const hint = owner === undefined ? '' : `: ask ${owner}`
   return {
     code: 'KONOR_ENGINE_DENIED',
-    message: `${person.principal} ${has} at ${path}, but this requires ${needed}${hint}`,
+    message: `${person.principal} ${has} at ${path}, but this requires ${needed}${hint}. An admin grants it with roles: { ${needed}: [${teamOf(person)}] } in the Namespace ${namespaces[0]?.path ?? path}`,
     details: { path, needed, role: role ?? null },
   }
+}
+
+function namespaceAdvice(person: User, needed: Role, path: string): string {
+  const [top] = /^\/[^/]*/.exec(path) ?? [path]
+  const manifest = `{ apiVersion: konorkestra/v1, kind: Namespace, metadata: { path: ${top} }, spec: { approvals: 0, roles: { ${needed}: [${teamOf(person)}] } } }`
+  const team = teamOf(person) === ANY_TEAM ? `, and a key from konor key create NAME --team ${ANY_TEAM}` : ''
+  return `An operator grants it with the manifest ${manifest}${team}. For every right, use konor key create NAME --operator`
+}
+
+const ANY_TEAM = 'TEAM'
+
+function teamOf({ teams }: User): string {
+  return [...teams].find(team => team !== EVERYONE) ?? ANY_TEAM
 }
 
 export function needsRequest(

@@ -3,9 +3,10 @@
 
 import type { TokenContext } from '../../../../actors/token/statechart.ts'
 import { type Address, hasKind, pathAfterKind } from '../../../../actors/domain/address.ts'
+import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import { FOLD_VERSION, SINCE } from '../../../../actors/domain/fold-version.ts'
-import { isGoverned } from '../../governance/access.ts'
-import { isRootKey, isUser, userOf } from '../../governance/user.ts'
+import { accessOf, isGoverned } from '../../governance/access.ts'
+import { isRootKey, isUser, needsRoles, userOf } from '../../governance/user.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'
@@ -13,7 +14,8 @@ import { whyCallerInvalid } from './caller-status.ts'
 import { checkNewToken } from './control-rights.ts'
 
 /**
- * Returns why a token is no longer valid. Returns undefined if it is valid, or if the cluster has no access control.
+ * Returns why a token is no longer valid, or undefined. An upgrade ends no token: in a cluster without access control,
+ * only what has changed since then counts.
  */
 export function whyTokenInvalid(
   view: StateView,
@@ -21,14 +23,23 @@ export function whyTokenInvalid(
   wallMs: number,
   foldVersion: number = FOLD_VERSION,
 ): string | undefined {
-  if (foldVersion < SINCE.groupIdentity || !isGoverned(view)) return undefined
-  if (!hasItsGroup(view, token)) return `its group ${token.group} was deleted`
-  const { by } = token
-  if (!isUser(by)) return undefined
+  if (foldVersion < SINCE.groupIdentity) return undefined
+  const sinceSeq = isGoverned(view) ? 0 : (accessOf(view)?.closedSeq ?? Infinity)
+  const { by, group, createdSeq = 0 } = token
+  const groupSeq = group === undefined ? 0 : lastCreationOrDeletion(view, group)
+  if (!hasItsGroup(view, token) && groupSeq >= sinceSeq) return `its group ${group} was deleted`
+  if (!isUser(by) || Math.max(createdSeq, view.get(by as Address)?.changedSeq ?? 0) < sinceSeq)
+    return undefined
   const why = hasItsKey(view, token) ? whyCallerInvalid(view, by, wallMs) : 'was revoked'
   if (why !== undefined) return `its creator ${by} ${why}`
-  const refusal = checkNewToken(view, userOf(view, by), token, foldVersion)
+  const creator = userOf(view, by)
+  const refusal = needsRoles(view, creator) ? checkNewToken(view, creator, token, foldVersion) : undefined
   return refusal && `its creator ${by} no longer has the required role`
+}
+
+function lastCreationOrDeletion(view: StateView, name: string): number {
+  const group = groupNamed(view, name)
+  return (group === undefined ? view.get(groupAddress(name))?.changedSeq : group.createdSeq) ?? 0
 }
 
 /** Whether the token's group still exists. A later group with the same name does not count. */

@@ -8,9 +8,8 @@ import { type Address, hasKind } from '../../../../actors/domain/address.ts'
 import { SINCE } from '../../../../actors/domain/fold-version.ts'
 import { type Instruction, spawn, type Stamp, send } from '../../../../actors/domain/instruction.ts'
 import { grantOf, type TokenContext } from '../../../../actors/token/statechart.ts'
-import { isGoverned } from '../../governance/access.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
-import { userOf, sameIdentityAs } from '../../governance/user.ts'
+import { needsRoles, userOf, sameIdentityAs } from '../../governance/user.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isInState } from '../../kernel/actor-record.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -90,9 +89,18 @@ function creationFields(
   return { createdSeq: at.seq, ...(key && { keySerial: key.serial }) }
 }
 
+/** Makes `to` the creator of the tokens of `from`. A token that has already ended must not return. */
+export function passTokens(view: StateView, from: string, to: string, at: Stamp): readonly Instruction[] {
+  const { keySerial } = creationFields(view, to, at)
+  return view
+    .list('token')
+    .filter(record => !isDone(record) && contextOf(record).by === from)
+    .filter(record => whyTokenInvalid(view, contextOf(record), at.wallMs) === undefined)
+    .map(({ address }) => send(address, { type: 'PASS', by: to, ...(keySerial && { keySerial }) }))
+}
+
 function hasTooManyTokens(view: StateView, by: string, at: Stamp): boolean {
-  if (view.count('token') < TOKENS_PER_PERSON_MAX || !isGoverned(view) || userOf(view, by).isOperator)
-    return false
+  if (view.count('token') < TOKENS_PER_PERSON_MAX || !needsRoles(view, userOf(view, by))) return false
   const isTheirs = sameIdentityAs(view, by)
   const own = view
     .list('token')

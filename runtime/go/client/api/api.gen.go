@@ -3145,11 +3145,17 @@ type APIKey struct {
 	// CreatedAt ISO 8601, UTC
 	CreatedAt *time.Time `json:"createdAt,omitempty"`
 
+	// Exempt true for a key from before the upgrade to 0.10, which may access paths outside Namespaces
+	Exempt *bool `json:"exempt,omitempty"`
+
 	// ExpiresAt ISO 8601, UTC
 	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
 
 	// ID the key name, shown as `key/ID` in the audit log
 	ID string `json:"id"`
+
+	// Operator whether the key has every right of the root key. With `readOnly`, it may read everything
+	Operator *bool `json:"operator,omitempty"`
 
 	// Person the user who owns the key
 	Person   *string     `json:"person,omitempty"`
@@ -4603,7 +4609,7 @@ type GetWhoamiAnswer struct {
 		Role string `json:"role"`
 	} `json:"roles"`
 
-	// StrictAccess true if only operators may access paths outside any Namespace
+	// StrictAccess true unless the caller is exempt from strict access, in an upgraded cluster
 	StrictAccess *bool    `json:"strictAccess,omitempty"`
 	Teams        []string `json:"teams"`
 
@@ -6399,9 +6405,12 @@ type PostGroupsNameTokensAnswer struct {
 
 	// ExpiresAt ISO 8601, UTC
 	ExpiresAt time.Time `json:"expiresAt"`
-	ID        string    `json:"id"`
-	Token     string    `json:"token"`
-	Uses      int64     `json:"uses"`
+
+	// ExpiresWithKey true if the expiry of the caller's API key limits the token
+	ExpiresWithKey *bool  `json:"expiresWithKey,omitempty"`
+	ID             string `json:"id"`
+	Token          string `json:"token"`
+	Uses           int64  `json:"uses"`
 }
 
 // PostGroupsNameTokensBody defines model for PostGroupsNameTokensBody.
@@ -6453,10 +6462,19 @@ type PostKeysAnswer struct {
 	ID        string     `json:"id"`
 	Key       string     `json:"key"`
 
+	// Operator whether the key has every right of the root key. With `readOnly`, it may read everything
+	Operator *bool `json:"operator,omitempty"`
+
 	// Person the user who owns the key. All keys and tokens of a user count as the same identity
-	Person   *string  `json:"person,omitempty"`
-	ReadOnly bool     `json:"readOnly"`
-	Teams    []string `json:"teams"`
+	Person   *string `json:"person,omitempty"`
+	ReadOnly bool    `json:"readOnly"`
+
+	// Roles the roles of the new key
+	Roles []struct {
+		Path string `json:"path"`
+		Role string `json:"role"`
+	} `json:"roles,omitempty"`
+	Teams []string `json:"teams"`
 }
 
 // PostKeysBody defines model for PostKeysBody.
@@ -6464,6 +6482,9 @@ type PostKeysBody struct {
 	// Expires Examples: 30m, 24h, 7d
 	Expires *string `json:"expires,omitempty"`
 	Name    string  `json:"name"`
+
+	// Operator whether the key has every right of the root key. With `readOnly`, it may read everything
+	Operator *bool `json:"operator,omitempty"`
 
 	// Person the user who owns the key. All keys and tokens of a user count as the same identity
 	Person   *string  `json:"person,omitempty"`
@@ -6478,10 +6499,19 @@ type PostKeysRotationAnswer struct {
 	ID        string     `json:"id"`
 	Key       string     `json:"key"`
 
+	// Operator whether the key has every right of the root key. With `readOnly`, it may read everything
+	Operator *bool `json:"operator,omitempty"`
+
 	// Person the user who owns the key. All keys and tokens of a user count as the same identity
-	Person   *string  `json:"person,omitempty"`
-	ReadOnly bool     `json:"readOnly"`
-	Teams    []string `json:"teams"`
+	Person   *string `json:"person,omitempty"`
+	ReadOnly bool    `json:"readOnly"`
+
+	// Roles the roles of the new key
+	Roles []struct {
+		Path string `json:"path"`
+		Role string `json:"role"`
+	} `json:"roles,omitempty"`
+	Teams []string `json:"teams"`
 }
 
 // PostNodesNameForgetBody defines model for PostNodesNameForgetBody.
@@ -6934,9 +6964,12 @@ type PostTokensAnswer struct {
 
 	// ExpiresAt ISO 8601, UTC
 	ExpiresAt time.Time `json:"expiresAt"`
-	ID        string    `json:"id"`
-	Token     string    `json:"token"`
-	Uses      int64     `json:"uses"`
+
+	// ExpiresWithKey true if the expiry of the caller's API key limits the token
+	ExpiresWithKey *bool  `json:"expiresWithKey,omitempty"`
+	ID             string `json:"id"`
+	Token          string `json:"token"`
+	Uses           int64  `json:"uses"`
 }
 
 // PostTokensBody defines model for PostTokensBody.
@@ -9924,6 +9957,9 @@ type DeleteKeysIDParams struct {
 
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// KeepTokens pass the key's join tokens to the caller, instead of ending them
+	KeepTokens *bool `form:"keepTokens,omitempty" json:"keepTokens,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -30285,6 +30321,18 @@ func NewDeleteKeysIDRequest(server string, id string, params *DeleteKeysIDParams
 		if params.Fresh != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeepTokens != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keepTokens", *params.KeepTokens, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

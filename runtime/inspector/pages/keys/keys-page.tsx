@@ -64,7 +64,8 @@ function NewKey({ denied }: { readonly denied: string | undefined }) {
     const { may, expires } = typed
     const body = {
       name,
-      readOnly: may === 'read',
+      readOnly: may.startsWith('read'),
+      ...(may.endsWith('all') && { operator: true }),
       teams: splitList(typed.teams),
       ...(expires !== '' && { expires }),
     }
@@ -99,6 +100,8 @@ function NewKey({ denied }: { readonly denied: string | undefined }) {
             choices={[
               ['change', 'read-write'],
               ['read', 'read-only'],
+              ['change-all', 'operator: change everything'],
+              ['read-all', 'operator: read everything'],
             ]}
             {...field('may')}
           />
@@ -119,6 +122,9 @@ function CreatedKey({ made, done }: { readonly made: NewApiKey; readonly done: (
         Copy the key now. It is shown only once. Use it to sign in here, or pass it to <code>konor</code> in{' '}
         <code>KONOR_API_KEY</code>.
       </p>
+      {made.roles?.length === 0 && (
+        <p class="note warn">This key has no role yet. Name one of its teams in the roles of a Namespace.</p>
+      )}
       <button type="button" onClick={done}>
         Done
       </button>

@@ -13,6 +13,7 @@ import { type OfferContent } from '../orders.ts'
 import { resolveOrder } from '../resolve-order.ts'
 import { authorizeCommand } from '../../../core/leader/commands/authorize.ts'
 import { denialsOf, denialText, planForRules } from '../../rules/rules.ts'
+import { needsRoles, userOf } from '../../../core/governance/user.ts'
 import { isGoverned } from '../../../core/governance/access.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
@@ -122,7 +123,7 @@ function previewBlocker(
   declared: boolean,
 ): string | undefined {
   const { view } = leader
-  if (!isGoverned(view)) return undefined
+  if (!isGoverned(view) && !needsRoles(view, userOf(view, caller.principal))) return undefined
   if (contextAt(view, CLUSTER)?.frozen)
     return 'the cluster is frozen, and previews do not run engines during a freeze'
   if (declared) return undefined

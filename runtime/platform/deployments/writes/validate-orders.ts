@@ -4,7 +4,6 @@ import type { ValidationView, Violation } from '../../../core/contract/platform-
 import { dependencyDepthsOf } from '../dependencies.ts'
 import { prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import type { PlacedOrder } from '../../../core/leader/commands/declare-body.ts'
-import { isStrict } from '../../../core/governance/access.ts'
 import { namespacePaths } from '../../../core/governance/namespaces.ts'
 import { memberOf, userOf } from '../../../core/governance/user.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
@@ -69,13 +68,15 @@ export async function validateOrders(
  * that access too.
  */
 function impersonateTeam(view: StateView, { principal }: Caller, team: string): string {
-  const { isOperator, teams } = userOf(view, principal)
-  if (!isOperator && !teams.has(team) && (namespacePaths(view).length > 0 || isStrict(view)))
+  const { isOperator, isStrict, teams } = userOf(view, principal)
+  if (!isOperator && !teams.has(team) && (namespacePaths(view).length > 0 || isStrict))
     throw new KonorError(
       'KONOR_ENGINE_DENIED',
       `${principal} is not in team ${team}: only its members and the root key may validate for that team`,
     )
   refuseUnknownTeam(view, team)
+  // An exempt team may see more than its later keys.
+  if (!isOperator && isStrict && !userOf(view, memberOf(team)).isStrict) return principal
   return memberOf(team)
 }
 

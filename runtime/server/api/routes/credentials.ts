@@ -15,11 +15,11 @@ import { listed } from '../guard-reads.ts'
 import { callerOf } from '../authenticate.ts'
 import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { pageOf } from '../schemas/components.ts'
-import { nameParam, pageQuery, addRoute } from '../schemas/route-schema.ts'
+import { query, nameParam, pageQuery, addRoute } from '../schemas/route-schema.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { parseDuration } from '../../../../actors/domain/duration.ts'
 import { timeout } from '../../../../policies/kit/option-schemas.ts'
-import { keyOwner, newApiKeySchema } from '../../../core/contract/access-views.ts'
+import { keyOwner, operatorKey, newApiKeySchema } from '../../../core/contract/access-views.ts'
 import { newTokenSchema } from '../../../core/contract/token-views.ts'
 
 const tag = 'keys'
@@ -33,7 +33,13 @@ export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
     summary: 'Create an API key. The secret is returned only once',
     body: closed(
       { name: text() },
-      { readOnly: boolean, teams: array(text()), person: keyOwner, expires: expiresSchema },
+      {
+        readOnly: boolean,
+        operator: operatorKey,
+        teams: array(text()),
+        person: keyOwner,
+        expires: expiresSchema,
+      },
     ),
     answers: { 201: newApiKeySchema },
     async handler(request, reply) {
@@ -70,9 +76,15 @@ export function keyRoutes(app: FastifyInstance, context: ApiContext): void {
     tag,
     summary: "Revoke an API key. With `person/NAME`, lock out a user's sessions, tokens and keys",
     params: { id: text() },
+    query: query({
+      keepTokens: {
+        ...boolean,
+        description: "pass the key's join tokens to the caller, instead of ending them",
+      },
+    }),
     answers: { 204: null },
     async handler(request, reply) {
-      await control.revokeApiKey(request.params.id, callerOf(request))
+      await control.revokeApiKey(request.params.id, callerOf(request), request.query)
       return reply.status(204).send()
     },
   })

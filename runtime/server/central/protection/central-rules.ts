@@ -116,7 +116,7 @@ export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
   'open-access': facts =>
     !isStrict(facts.view) &&
     warn(
-      'every API key may change the paths and groups outside Namespaces',
+      'the API keys and Teams from before the upgrade may change the paths and groups outside Namespaces',
       setting(facts, 'strict-access: true'),
     ),
 

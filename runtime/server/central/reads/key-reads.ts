@@ -121,12 +121,16 @@ function keyViews(view: StateView, wallMs: number): readonly ApiKeyView[] {
     by: 'system',
   }))
   const others = view.list('key').map((record): ApiKeyView => {
-    const { name, readOnly, teams, person, expiresAtMs, createdAtMs, by } = contextOf(record)
+    const { name, readOnly, teams, person, expiresAtMs, createdAtMs, by, isOperator, createdSeq } =
+      contextOf(record)
+    const isExempt = createdSeq === undefined && !isStrict(view) && !isDone(record)
     return {
       id: name,
       state: isDone(record) ? 'revoked' : isExpired(expiresAtMs, wallMs) ? 'expired' : 'active',
       readOnly,
       teams,
+      ...(isOperator && { operator: isOperator }),
+      ...(isExempt && { exempt: true }),
       ...(person === undefined ? {} : { person }),
       by,
       createdAt: isoTime(createdAtMs),
@@ -156,7 +160,7 @@ export function whoAmIView(
   view: StateView,
   { principal, scopes }: Pick<Caller, 'principal' | 'scopes'>,
 ): WhoView {
-  const { teams, isOperator } = userOf(view, principal)
+  const { teams, isOperator, isStrict: isLimited } = userOf(view, principal)
   const isReader = !scopes.includes('admin')
   const warning =
     kindOf(principal as Address) === 'person'
@@ -167,8 +171,8 @@ export function whoAmIView(
     kind: kindOf(principal as Address),
     teams: [...teams].filter(team => team !== EVERYONE).sort(),
     roles: rolesOf(view, principal, isReader),
-    elsewhere: isStrict(view) && !isOperator ? 'none' : isReader ? 'viewer' : 'admin',
-    ...(isStrict(view) && { strictAccess: true }),
+    elsewhere: isLimited && !isOperator ? 'none' : isReader ? 'viewer' : 'admin',
+    ...(isLimited && { strictAccess: true }),
     ...(warning === undefined ? {} : { warning }),
   }
 }

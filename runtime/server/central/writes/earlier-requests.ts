@@ -2,6 +2,7 @@
 
 import { type Address, kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { readerOf } from '../../../core/governance/reader.ts'
 import { sameIdentityAs } from '../../../core/governance/user.ts'
 import { type ActorRecord, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import type { Withdrawals } from '../../../core/leader/commands/declare-body.ts'
@@ -35,11 +36,12 @@ type ChangeRequest = ActorRecord<'proposal'>
 
 /** Returns the caller's open requests from `apply --request` that contain a submitted document or a pruned path. */
 export function earlierRequests(preparation: Preparation, apply: PipelineApply): readonly ChangeRequest[] {
-  const isOwn = sameIdentityAs(preparation.view, apply.submission.caller.principal)
+  const { principal } = apply.submission.caller
+  const [isOwn, reader] = [sameIdentityAs(preparation.view, principal), readerOf(preparation.view, principal)]
   const isCovered = coveredBy(apply)
   return preparation.view
     .list('proposal')
-    .filter(one => !isDone(one) && isOwn(contextOf(one).authors[0] ?? ''))
+    .filter(one => !isDone(one) && isOwn(contextOf(one).authors[0] ?? '') && reader.mayList(one.address))
     .filter(one => contentOf(preparation, one).pipeline?.contains.some(isCovered))
 }
 

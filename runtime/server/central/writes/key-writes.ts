@@ -2,7 +2,8 @@ import { keyAddress } from '../../../../actors/domain/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { isName, isUserName } from '../../../../actors/domain/names.ts'
 import { idempotencyOf } from '../../../core/leader/input-of.ts'
-import { currentRecord, isLockedOut } from '../../../core/governance/user.ts'
+import { rolesOf } from '../../../core/governance/reader.ts'
+import { currentRecord, isLockedOut, userOf } from '../../../core/governance/user.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import { apiKeyDigest } from '../../../core/contract/access-views.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
@@ -21,7 +22,7 @@ export function keyWrites(
 ): Pick<ControlWrites, 'createApiKey' | 'revokeApiKey' | 'allowUser' | 'rotateRootKey'> {
   const { leader, clock, random, tokens } = context
   return {
-    async createApiKey({ name, readOnly = false, teams = [], person, expiresInMs }, caller) {
+    async createApiKey({ name, readOnly = false, operator, teams = [], person, expiresInMs }, caller) {
       const wrong = [name, ...teams].find(one => !isName(one))
       if (wrong !== undefined)
         throw new KonorError(
@@ -43,6 +44,7 @@ export function keyWrites(
         digest: apiKeyDigest(tokens.apiKeyOf(fresh)),
         readOnly,
         teams,
+        ...(operator && { isOperator: true }),
         ...(person === undefined ? {} : { person }),
         expiresAtMs: expiresInMs === undefined ? null : clock.wallMs() + expiresInMs,
         idempotency: idempotencyOf(caller),
@@ -64,6 +66,8 @@ export function keyWrites(
         teams: made.teams,
         ...(made.person === undefined ? {} : { person: made.person }),
         ...expires,
+        ...(userOf(leader.view, keyAddress(name)).isOperator && { operator: true }),
+        roles: rolesOf(leader.view, keyAddress(name), made.readOnly),
       }
     },
     ...revocationWrites(context),
@@ -83,8 +87,13 @@ export function keyWrites(
 function revocationWrites(context: WritesContext): Pick<ControlWrites, 'revokeApiKey' | 'allowUser'> {
   const { leader } = context
   return {
-    async revokeApiKey(id, caller) {
+    async revokeApiKey(id, caller, { keepTokens } = {}) {
       const name = userNameOf(id)
+      if (keepTokens && name !== undefined && isAuthorized(context, caller, 'revoke-key', {}))
+        throw new KonorError(
+          'KONOR_ENGINE_INVALID',
+          `the tokens of ${id} cannot be kept: create new ones first`,
+        )
       const record = name === undefined ? leader.view.get(keyAddress(id)) : undefined
       // Revoking is idempotent. A repeat writes no record and does not fail.
       const isRevoked =
@@ -96,7 +105,7 @@ function revocationWrites(context: WritesContext): Pick<ControlWrites, 'revokeAp
           'KONOR_ENGINE_NOT_FOUND',
           `key ${id} not found. To lock out the user with that name, run konor key revoke person/${id}`,
         )
-      await submitPlain(context, caller, 'revoke-key', { name: id })
+      await submitPlain(context, caller, 'revoke-key', { name: id, ...(keepTokens && { keepsTokens: true }) })
     },
     async allowUser(id, caller) {
       const name = userNameOf(id)

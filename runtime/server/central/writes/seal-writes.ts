@@ -1,7 +1,6 @@
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { declaredSet, sealedDocuments } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
-import { isGoverned } from '../../../core/governance/access.ts'
-import { userOf } from '../../../core/governance/user.ts'
+import { needsRoles, userOf } from '../../../core/governance/user.ts'
 import { viewDenied } from '../../../core/governance/reader.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { editedSet, withSealed } from '../../../core/leader/prepare/versions/edited-set.ts'
@@ -73,8 +72,7 @@ export function sealWrites(context: WritesContext): SealWrites {
       // Authorize here, because without a job the fold never does, and the response names paths and requests of every
       // team.
       const { view } = leader
-      if (isGoverned(view) && !userOf(view, caller.principal).isOperator)
-        throw viewDenied('the sealed values of all teams')
+      if (needsRoles(view, userOf(view, caller.principal))) throw viewDenied('the sealed values of all teams')
       const behind = await renewalTargets(context)
       const next = behind.slice(0, RENEWED_AT_ONCE_MAX)
       const skipped = new Map<string, string>()

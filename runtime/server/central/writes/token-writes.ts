@@ -1,10 +1,12 @@
+import { type Address, hasKind } from '../../../../actors/domain/address.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { TOKEN_USES_MAX } from '../../../../actors/token/statechart.ts'
 import { tokenAddress } from '../../../../actors/domain/addresses.ts'
 import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { decodeToken } from '../../../../actors/domain/token.ts'
 import { idempotencyOf } from '../../../core/leader/input-of.ts'
-import { contextOf, isInState } from '../../../core/kernel/actor-record.ts'
+import { contextAt, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import { newId, submitPlain, type WritesContext, isAuthorized } from './writes-context.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
 
@@ -27,13 +29,14 @@ export function tokenWrites(context: WritesContext): Pick<ControlWrites, 'create
         throw new KonorError('KONOR_ENGINE_INVALID', 'a token needs a group, labels, or both')
       refuseOutOfBounds(uses, expiresInMs)
       const fresh = newId(clock, random)
+      const keyEndMs = keyExpiryOf(leader.view, caller.principal)
       const { body } = await submitPlain(context, caller, 'create-token', {
         id: fresh,
         ...(group !== undefined && { group }),
         ...(binds && { binds }),
         uses,
         ...(ephemeral === true && { ephemeral }),
-        expiresAtMs: clock.wallMs() + expiresInMs,
+        expiresAtMs: Math.min(clock.wallMs() + expiresInMs, keyEndMs),
         secretDigest: digestOfBytes(Buffer.from(tokens.secretOf(fresh))),
         idempotency: idempotencyOf(caller),
       })
@@ -49,7 +52,14 @@ export function tokenWrites(context: WritesContext): Pick<ControlWrites, 'create
       const made = contextOf(record)
       const expiresAt = new Date(made.expiresAtMs).toISOString()
       const token = tokens.textOf(id, made.group, made.ephemeral)
-      return { id, token, address: decodeToken(token).address, uses: made.uses, expiresAt }
+      return {
+        id,
+        token,
+        address: decodeToken(token).address,
+        uses: made.uses,
+        expiresAt,
+        ...(made.expiresAtMs === keyEndMs && { expiresWithKey: true }),
+      }
     },
     async revokeToken(id, caller) {
       const record = leader.view.get(tokenAddress(id))
@@ -59,6 +69,11 @@ export function tokenWrites(context: WritesContext): Pick<ControlWrites, 'create
       await submitPlain(context, caller, 'revoke-token', { id })
     },
   }
+}
+
+function keyExpiryOf(view: StateView, principal: string): number {
+  const address = principal as Address
+  return (hasKind(address, 'key') ? contextAt(view, address)?.expiresAtMs : undefined) ?? Infinity
 }
 
 function refuseOutOfBounds(uses: number, expiresInMs: number): void {

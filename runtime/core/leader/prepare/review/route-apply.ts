@@ -47,7 +47,11 @@ export function directDeclaration(
 function writerOf(view: StateView, principal: string): User {
   const user = userOf(view, principal)
   if (!user.isReader) return user
-  return { ...user, isReader: false, isOperator: user.teams.has(accessOf(view)?.operators ?? '') }
+  return {
+    ...user,
+    isReader: false,
+    isOperator: user.isOperator || user.teams.has(accessOf(view)?.operators ?? ''),
+  }
 }
 
 function needsApproval(view: StateView, user: User, body: DeclareBody): boolean {
