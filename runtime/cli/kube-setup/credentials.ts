@@ -16,8 +16,8 @@ export interface Credential extends SecretName {
   readonly options: object
   /** Returns the ID of the credential in `text`, or undefined if `text` is none. */
   idOf(text: string): Promise<string | undefined>
-  /** Central returns the same credential for the same `seed`, for 24 hours. */
-  create(seed: string): Promise<{ readonly id: string; readonly text: string }>
+  /** Central returns the same credential for the same `seed`, for 24 hours. `renewed` had the same options. */
+  create(seed: string, renewed?: CredentialView): Promise<{ readonly id: string; readonly text: string }>
   /** Whether `view` was created for this Secret, as far as central can show that. */
   owns(view: CredentialView): boolean
 }
@@ -28,9 +28,9 @@ export function apiKeyFor(
   client: Client,
   clientWith: (key: string) => Client,
 ): Credential {
-  const { namespace, secret, teams, readOnly, expires } = wanted
+  const { namespace, secret, teams, readOnly, operator, expires } = wanted
   const person = keyOwnerOf(wanted)
-  const options = { person, teams, readOnly, expires }
+  const options = { person, teams, readOnly, expires, operator }
   return {
     kind: 'key',
     namespace,
@@ -41,15 +41,27 @@ export function apiKeyFor(
       const who = clientWith(text).get<WhoView>('/api/v1/whoami')
       return (await unlessRefused('KONOR_API_UNAUTHENTICATED', who))?.name
     },
-    async create(seed) {
+    async create(seed, renewed) {
       // The suffix lets a key overlap with its successor.
       const name = `${person}.${seed.slice(0, 8)}`
-      const { id, key } = await post<NewApiKey>(client, '/api/v1/keys', { ...options, name }, seed)
+      const { id, key } = await post<NewApiKey>(
+        client,
+        '/api/v1/keys',
+        { ...options, name, operator: operator ?? (await hadEveryRight(client, renewed)) },
+        seed,
+      )
       return { id, text: key }
     },
     owns: view =>
       'person' in view && view.person === person && view.id.replace(/\.[\da-f]{8}$/, '/') === `${person}/`,
   }
+}
+
+/** In an upgraded cluster without Namespaces, an exempt key has every right. Its successors keep them. */
+async function hadEveryRight(client: Client, renewed: CredentialView | undefined): Promise<true | undefined> {
+  const { operator, exempt } = (renewed ?? {}) as Partial<ApiKeyView>
+  if (!exempt) return operator || undefined
+  return (await client.list('/api/v1/namespaces')).length === 0 || undefined
 }
 
 export function joinTokenFor(wanted: WantedToken, client: Client): Credential {

@@ -55,7 +55,8 @@ export async function keepSecret(ports: SetupPorts, credential: Credential): Pro
     return text
   }
 
-  const created = await createUsable(ports, credential, [path, options, annotations[ISSUED] ?? ''])
+  const renewed = annotations[OPTIONS] === options ? current : undefined
+  const created = await createUsable(ports, credential, [path, options, annotations[ISSUED] ?? ''], renewed)
   const metadata = {
     name: secret,
     labels: { 'app.kubernetes.io/managed-by': 'konor-kube-setup' },
@@ -84,6 +85,7 @@ async function createUsable(
   { client, nowMs }: SetupPorts,
   credential: Credential,
   origin: readonly string[],
+  renewed: CredentialView | undefined,
 ): Promise<{ readonly id: string; readonly text: string }> {
   let failure: unknown = invalidSetup(`each new ${credential.kind} is revoked or about to expire`)
   for (let attempt = 0; attempt < SEEDS_MAX; attempt++) {
@@ -91,7 +93,7 @@ async function createUsable(
       .update(JSON.stringify([origin, attempt]))
       .digest('hex')
     try {
-      const created = await credential.create(seed)
+      const created = await credential.create(seed, renewed)
       const view = (await listUsable(client, credential)).find(({ id }) => id === created.id)
       if (view !== undefined && !isDue(view, nowMs)) return created
     } catch (error) {

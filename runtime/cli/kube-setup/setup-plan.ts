@@ -10,6 +10,7 @@ export interface WantedKey extends SecretName {
   readonly name?: string
   readonly teams?: readonly string[]
   readonly readOnly?: boolean
+  readonly operator?: boolean
   readonly expires?: string
 }
 

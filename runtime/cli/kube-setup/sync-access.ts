@@ -21,8 +21,8 @@ export async function checkBindings(
 }
 
 /**
- * Makes the key of `kube-sync` an editor of each followed path, with a nested Namespace that inherits everything else.
- * It declares no top-level Namespace, because that would decide the access and the approvals of other users.
+ * Makes the key of `kube-sync` an editor of each followed path, with a Namespace that changes nothing else. Outside
+ * every Namespace, that is possible only in a strict cluster, because exempt keys would lose the path.
  */
 export async function grantFollowedPaths(
   ports: SetupPorts,
@@ -31,21 +31,25 @@ export async function grantFollowedPaths(
 ): Promise<void> {
   if (elsewhere !== 'none')
     ports.print(
-      'warning: the key of kube-sync may change every path outside a Namespace. --strict-access prevents that.',
+      'warning: the key of kube-sync may change every path outside a Namespace. Delete its Secret to get a key with only the roles that it needs.',
     )
+  const { strictAccess } = await ports.client.get<WhoView>('/api/v1/whoami')
   for (const { follow: path } of bindings) {
     if (path === undefined) continue
     const nearest = await nearestNamespace(ports, path)
     const role = nearest === undefined ? elsewhere : roles.find(one => one.path === nearest)?.role
     if (role === 'editor' || role === 'publisher' || role === 'admin') continue
-    if (nearest === undefined || nearest === path)
+    if (nearest === path || (nearest === undefined && strictAccess !== true))
       throw invalidSetup(
         `the key of kube-sync may not change ${path}`,
         `In setup.manifests, declare a Namespace at ${path} with roles: { editor: [${team}] }.`,
       )
     ports.print(`declaring the Namespace ${path}, in which the team ${team} is an editor`)
     await applyManifests(ports, [
-      manifestOf('sync.bindings', 'Namespace', path, { roles: { editor: [team] } }),
+      manifestOf('sync.bindings', 'Namespace', path, {
+        ...(nearest === undefined && { approvals: 0 }),
+        roles: { editor: [team] },
+      }),
     ])
   }
 }

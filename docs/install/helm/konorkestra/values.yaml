@@ -39,7 +39,7 @@ central:
   tlsSecret: ''
   # Name of a Secret whose key receivers.yaml lists the alert receivers. Central loads a changed Secret without a restart.
   receiversSecret: ''
-  # Settings of `konor up`, such as { strict-access: true, keep-history: 400d }. See docs/reference/config.md.
+  # Settings of `konor up`, such as { operators: platform, keep-history: 400d }. See docs/reference/config.md.
   # A change restarts central. They are stored in a ConfigMap, so pass secrets in extraEnv.
   settings: {}
   # The HOST:PORT in join tokens. Defaults to the Service. Set it if agents join from outside the cluster.
