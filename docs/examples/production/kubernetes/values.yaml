@@ -3,7 +3,6 @@ central:
   tlsSecret: konor-tls
   receiversSecret: konor-receivers
   settings:
-    strict-access: true
     operators: platform # this team replaces the root key
     audit-log: /data/audit.jsonl # outside the data directory, so that the path also exists after a restore
     keep-history: 400d

@@ -7,7 +7,6 @@ up:
   public-url: https://konor.example:7600
   tls-cert: /etc/konor/cert.pem
   tls-key: /etc/konor/key.pem
-  strict-access: true
   operators: platform # this team replaces the root key
   audit-log: /var/lib/konor/audit.jsonl
   alert-receivers: /etc/konor/receivers.yaml # contains secrets, so it is not in Git
