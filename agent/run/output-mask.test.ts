@@ -82,6 +82,23 @@ test('the parts of a secret that a parser quotes are masked', t => {
   )
 })
 
+test('a sealed file masks its values, and not the words of a message', t => {
+  const mask = new OutputMask()
+  mask.add(
+    '# Each option in this section is checked. It was Zq81x.\n[auth]\ntype = htpasswd\nphrase = tiger lily\n' +
+      '# old = walrus\nrequirepass otter\nmQx7Lp0aZr==\n',
+  )
+  const message = "exited 1: Invalid option 'type' in section 'auth', near requirepass"
+  t.is(mask.reportable(message), message)
+  t.is(mask.reportable('exited 1: lily, walrus, otter, Zq81x, x7Lp0a'), 'exited 1: •••, •••, •••, •••, •••')
+})
+
+test('every word of a sealed text without settings is masked', t => {
+  const mask = new OutputMask()
+  mask.add('tiger lily\nwalrus otter\nheron: crane\n')
+  t.is(mask.reportable('exited 1: tiger, walrus, heron'), 'exited 1: •••, •••, •••')
+})
+
 test('output is withheld after a secret has left the mask', t => {
   const mask = new OutputMask()
   mask.add(SECRET)

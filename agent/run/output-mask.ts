@@ -2,6 +2,7 @@ import { type CborValue, isCborMap } from '../../actors/domain/canonical/cbor-va
 import { HIDDEN, printableFormsOf } from '../../runtime/lib/masking/without-secrets.ts'
 import { maskSecrets, RecentSecrets } from '../sdk/secret-mask.ts'
 import type { Entries } from './entries-as-environment.ts'
+import { secretParts } from './secret-parts.ts'
 
 /** Any run of this many characters of a secret is masked. */
 const PART_LENGTH = 6
@@ -114,7 +115,7 @@ export class OutputMask {
     const runs = new Map<string, boolean>()
     for (let at = 0; at + PART_LENGTH <= text.length; at++) runs.set(text.slice(at, at + PART_LENGTH), false)
     const words = new Map((text.match(WORD) ?? []).map(word => [word, false]))
-    for (const secret of secrets.map(foldCase)) {
+    for (const secret of secrets.flatMap(secretParts).map(foldCase)) {
       for (const [word] of secret.matchAll(WORD)) if (words.has(word)) words.set(word, true)
       for (let at = 0; at + PART_LENGTH <= secret.length; at++) {
         const run = secret.slice(at, at + PART_LENGTH)
