@@ -3,10 +3,10 @@ import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { JobView } from '../../core/contract/views.ts'
 import { checkEntries } from '../../core/manifest/check-entries.ts'
+import { secretKeys } from '../../core/manifest/detect-secrets.ts'
 import { jsonBody } from '../client/client.ts'
 import { finishEdit } from '../output/held-text.ts'
 import type { Values } from '../formats/read-values.ts'
-import { importedSecrets } from '../formats/imported-secrets.ts'
 import { IMPORT_FORMATS, readImport } from '../formats/read-import.ts'
 import { INI_COMMENTS, type IniComments } from '../formats/read-ini.ts'
 import { namesText } from '../output/render-diff.ts'
@@ -110,7 +110,7 @@ async function importFile(
   const changes = sets.map(({ below, values: set }): ImportChange => {
     const target = isTree ? pathBelow(path, below) : path
     refuseInvalidEntries(isTree ? `${file}: ${target}` : file, set)
-    return { path: target, set, secrets: importedSecrets(set, isExpanded) }
+    return { path: target, set, secrets: secretKeys(set, isExpanded) }
   })
   const secrets = changes.flatMap(one => one.secrets.map(key => (isTree ? `${one.path}/${key}` : key)))
   printSecretNotes(session, isTree ? 'PATH' : path, secrets, options)

@@ -63,6 +63,16 @@ test('a key in two files is lost in neither', async t => {
   await t.throwsAsync(roundTrip(t, { '.env': 'A=1\n', '.env.local': 'A=2\n' }), { message: /both set A/ })
 })
 
+test('password hashes and copies from another file are secrets, and a mention of htpasswd is not', async t => {
+  const { secrets } = await roundTrip(t, {
+    '.env': 'TOKEN=Xk3v9QpL2mZ8\n',
+    config: '[auth]\ntype = htpasswd\n',
+    users: 'ada:$apr1$Xk3v9QpL$2mZ8q8Zr2LxVb7Nw4KdT9p\n',
+    login: 'shop/Xk3v9QpL2mZ8\n',
+  })
+  t.deepEqual(secrets, ['TOKEN', 'users', 'login'])
+})
+
 test('a file of an unknown format is a secret if a setting names one', async t => {
   const { secrets } = await roundTrip(t, {
     'redis.conf': 'requirepass Xk3v9QpL2mZ8\n',

@@ -8,19 +8,14 @@ import { processVariables } from '../../../agent/run/process-variables.ts'
 import { type EntriesFormat, renderEntries } from '../../../agent/run/render-entries.ts'
 import { formatOf, parseFileKeys, parseFileSpec } from '../../../agent/run/run-command-options.ts'
 import { checkEntries } from '../../core/manifest/check-entries.ts'
-import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
+import { secretKeys } from '../../core/manifest/detect-secrets.ts'
 import { BUNDLE_BYTES_MAX } from '../../core/manifest/manifest-bounds.ts'
 import { usageError } from '../arguments.ts'
-import { importedSecrets } from '../formats/imported-secrets.ts'
 import { isBinary, isFields } from '../formats/imported-set.ts'
 import { readImport } from '../formats/read-import.ts'
 import type { IniComments } from '../formats/read-ini.ts'
 import { keysLostInRoundTrip } from '../formats/round-trip.ts'
 import { readText } from '../text-file.ts'
-
-/** An unknown format may write `requirepass x` or `$conf['password'] = 'x'`, which `isLikelySecret` cannot parse. */
-const LINE_ABOUT_SECRET =
-  /^(?![ \t]*(?:[#;*]|\/[/*])).*(?:pass(?:word|wd|phrase)|(?:require|auth |['"_]db_?|['"])pass\b|masterauth|secret|token(?![a-z])|(?:api|auth|private).?key)/im
 
 export interface FileOptions {
   readonly whole?: boolean
@@ -64,7 +59,9 @@ export async function readServiceFiles(
   }
   const specs = fileArguments(files).map(({ spec }) => spec)
   processVariables(entriesOf(files), specs, text => note(`warning: ${text}`))
-  return files
+  // One file may repeat the secret of another.
+  const all = new Set([...secretKeys(entriesOf(files)), ...files.flatMap(({ secrets }) => secrets)])
+  return files.map(file => ({ ...file, secrets: Object.keys(file.entries).filter(key => all.has(key)) }))
 }
 
 export function entriesOf(files: readonly ServiceFile[]): Entries {
@@ -122,7 +119,7 @@ async function readFile(path: string, reading: Reading, note: Note): Promise<Ser
     throw new KonorError(thrown.code, thrown.message, { errors: thrown.errors, help })
   })
   const entries = (set?.values ?? {}) as Entries
-  const secrets = importedSecrets(entries, isExpanded)
+  const secrets = secretKeys(entries, isExpanded)
   const obstacle = format === 'env' ? undefined : await obstacleOf(path, format, entries, warnings, reading)
   if (obstacle !== undefined) {
     note(`${path} is stored as one entry, because ${obstacle}`)
@@ -191,9 +188,8 @@ function wholeFile(path: string, bytes: Buffer, { owners }: Reading, hasSecret =
   for (let count = 2; taken.has(variableName(key)); count++) key = `${count}-${name}`
   if (isBinary(bytes))
     return { path, form: 'base64', entries: { [key]: bytes.toString('base64') }, secrets: [key] }
-  const text = bytes.toString()
-  const isSecret = hasSecret || isLikelySecret(key, text) || LINE_ABOUT_SECRET.test(text)
-  return { path, form: 'text', entries: { [key]: text }, secrets: isSecret ? [key] : [] }
+  const entries = { [key]: bytes.toString() }
+  return { path, form: 'text', entries, secrets: hasSecret ? [key] : secretKeys(entries) }
 }
 
 function invalidFile(message: string): KonorError {

@@ -2,7 +2,7 @@ import { unescape } from 'node:querystring'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import { isSchema } from '../../core/manifest/schema-parts.ts'
 import { checkValueSchema } from '../../core/manifest/value-schema.ts'
-import { descriptionField, matchesSchema, isPortable, isSecretName, withDefault } from './derived-form.ts'
+import { descriptionField, matchesSchema, isPortable, isSecretInput, withDefault } from './derived-form.ts'
 
 /** Maximum number of schemas that one conversion visits. Expanding references can multiply them. */
 const SCHEMAS_MAX = 20_000
@@ -235,7 +235,7 @@ export class ChartSchema {
     const isText = types.includes('string')
       ? !types.includes('object')
       : types.length === 0 && !('properties' in schema)
-    const isNamed = isSecretName(name) && typeof place.value !== 'boolean'
+    const isNamed = isSecretInput(name) && typeof place.value !== 'boolean'
     if (!isMarked && !(isNamed && isText)) return false
     this.secrets.add(place.path)
     this.#relaxed++

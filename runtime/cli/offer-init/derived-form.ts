@@ -6,16 +6,15 @@ import { OUTPUT_KEY } from '../../core/manifest/output-references.ts'
 import { isTooDeep } from '../../core/manifest/read-json.ts'
 import { schemaViolationsOf } from '../../core/manifest/value-schema.ts'
 import { readText } from '../text-file.ts'
+import { isSecretName } from '../../core/manifest/detect-secrets.ts'
 
 /**
  * Maximum JSON length of a default. Central copies defaults into each deployment, and the engine has its own anyway.
  */
 const DEFAULT_LENGTH_MAX = 1_024
 
-const SECRET_NAME =
-  /(password|passwd|passphrase|token|(api|private|secret|secret_?access)_?key|client_?secret)$|^pass$/i
-/** `existingSecretKey` names a key in a Secret, and holds no secret itself. */
-const SECRET_REFERENCE = /^existing/i
+/** In charts and modules, `tlsSecret` names a Secret, and `existingSecretKey` a key in one. */
+const SECRET_REFERENCE = /^existing|(?<!client_?)secrets?$/i
 
 /** The result of scanning a folder with `konor offer init`. */
 export interface DerivedForm {
@@ -26,8 +25,8 @@ export interface DerivedForm {
   readonly notes: readonly string[]
 }
 
-export function isSecretName(name: string): boolean {
-  return SECRET_NAME.test(name) && !SECRET_REFERENCE.test(name)
+export function isSecretInput(name: string): boolean {
+  return isSecretName(name) && !SECRET_REFERENCE.test(name)
 }
 
 export function readModuleFile(file: string): string {

@@ -6,7 +6,7 @@ import {
   descriptionField,
   matchesSchema,
   invalidFile,
-  isSecretName,
+  isSecretInput,
   readJsonFile,
   readModuleFile,
   withDefault,
@@ -72,7 +72,7 @@ export async function terraformForm(folder: string, names: readonly string[]): P
 
 function isSecret(name: string, { sensitive, ephemeral, type = 'any', default: value }: Variable): boolean {
   const isText = ['string', 'any'].includes(expressionIn(type)) && typeof value !== 'boolean'
-  return isTrue(sensitive) || isTrue(ephemeral) || (isText && isSecretName(name))
+  return isTrue(sensitive) || isTrue(ephemeral) || (isText && isSecretInput(name))
 }
 
 function isTrue(flag: unknown): boolean {

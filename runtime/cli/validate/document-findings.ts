@@ -3,7 +3,7 @@ import { flagProblems } from '../../core/manifest/flags/check-flag.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
-import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
+import { isEvidentSecret, isLikelySecret } from '../../core/manifest/detect-secrets.ts'
 import { resourcesNeededBy } from '../../core/manifest/document-references.ts'
 import { evaluateInline } from '../../core/manifest/evaluation.ts'
 import { pointerOf } from '../../core/manifest/json-pointer.ts'
@@ -88,10 +88,12 @@ function entryWarnings({ path, entries, origin: { asides = [] } }: ConfigSetDocu
     .map(key => ({
       pointer: pointerOf(['spec', 'entries', key]),
       message: `looks like a secret in plain text: encrypt it with konor seal value ${path} KEY=@FILE`,
+      isAdvisory: !isEvidentSecret(key, entries[key]),
     }))
-  return [...asides.filter(({ pointer }) => pointer.startsWith('/spec/entries/')), ...secrets].map(
-    ({ pointer, message }) => ({ pointer, message, isWarning: true }),
-  )
+  const others = asides
+    .filter(({ pointer }) => pointer.startsWith('/spec/entries/'))
+    .map(({ pointer, message }) => ({ pointer, message }))
+  return [...others, ...secrets].map(issue => ({ ...issue, isWarning: true }))
 }
 
 async function policyIssues(policy: PolicyDocument, all: Documents): Promise<readonly Issue[]> {

@@ -29,6 +29,8 @@ import { isSealed } from '../../lib/sealing/sealed-value.ts'
 export interface Issue extends Problem {
   /** The document may still apply, for example because central has what the files lack. */
   readonly isWarning?: boolean
+  /** The warning is a guess, so `--strict` passes with it. */
+  readonly isAdvisory?: boolean
 }
 
 type Documents = readonly ManifestDocument[]

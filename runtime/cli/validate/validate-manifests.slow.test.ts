@@ -58,6 +58,11 @@ test('a missing resource and a plain secret are warnings, and errors with --stri
   await t.throwsAsync(validateManifests([root], true), { code: 'KONOR_MANIFEST_INVALID' })
 })
 
+test('--strict passes with a warning about a value that only resembles a secret', async t => {
+  const root = directoryWith(t, { 'a.yaml': manifests('ConfigSet /shop { entries: { db-pw: tiger } }') })
+  t.regex((await validateManifests([root], true)).warnings.join('\n'), /db-pw: looks like a secret/)
+})
+
 test('--strict passes with warnings about imported keys that may be correct', async t => {
   const root = directoryWith(t, {
     'a.properties': 'spring.profiles.active=prod\nhosts[0]=a\npages[404]=x\n',

@@ -43,8 +43,8 @@ export function refuseInvalid(
   const warnings: string[] = []
   for (const finding of findings) {
     const { file } = finding.document.origin
-    const { pointer, message, isWarning = false } = finding
-    if (isStrict || !isWarning) problems.add(file, () => lineOf(finding), finding)
+    const { pointer, message, isWarning = false, isAdvisory = false } = finding
+    if ((isStrict && !isAdvisory) || !isWarning) problems.add(file, () => lineOf(finding), finding)
     else warnings.push(`${file}:${lineOf(finding)} ${pointer}: ${message}`)
   }
   if (problems.count > 0) throw refusalOf(problems)

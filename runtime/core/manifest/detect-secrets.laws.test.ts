@@ -1,7 +1,7 @@
 import process from 'node:process'
 import test from 'ava'
 import fc from 'fast-check'
-import { isLikelySecret } from './detect-secrets.ts'
+import { isEvidentSecret, isLikelySecret, redactLine, secretKeys } from './detect-secrets.ts'
 import { sealedOf } from '../../lib/sealing/sealed-value.ts'
 
 const numRuns = process.env['KONOR_TEST'] === 'full' ? 5_000 : 200
@@ -182,4 +182,64 @@ test('ignores a template that prints a password, but not a literal password in i
     t.true(isLikelySecret('page', `${text}\napi_token=hunter2`), text)
   }
   t.true(isLikelySecret('page', 'password={{ values.password | default: "hunter2" }}'))
+})
+
+const RANDOM = 'q8Zr2LxVb7Nw4KdT9pYcHs3m'
+const HEX = '9f86d081884c7d659a2feaa0c55ad015a3bf4f1b'
+
+test('detects secrets without a usual name, and does not call them evident', t => {
+  const secrets = {
+    MAILGUN_KEY: HEX,
+    DB_PASSWORD_READONLY: 'Summer2024!',
+    'db-pw': 'tiger',
+    secrets: { mail: HEX },
+    WEATHER: RANDOM,
+    SENTRY_DSN: `https://${HEX}@sentry.example/4`,
+    alerts: `https://chat.example/api/webhooks/12/${RANDOM}`,
+    database: 'postgres://app:ab/cd@db/app',
+    users: `ada:$2y$10$${RANDOM}\n`,
+    '.pgpass': 'db:5432:shop:app:tiger\n',
+    'userlist.txt': '"app" "tiger"\n',
+    'haproxy.cfg': 'listen stats\n  stats auth admin:tiger\n',
+    'nginx.conf': `proxy_set_header Authorization "Bearer ${RANDOM}";\n`,
+    'redis.conf': 'port 6379\nrequirepass tiger\n',
+    'wp-config.php': "define( 'DB_PASSWORD', 'tiger' );\n",
+    'server.xml': '<db><password>tiger</password></db>\n',
+  }
+  for (const [key, value] of Object.entries(secrets))
+    t.deepEqual([isLikelySecret(key, value), isEvidentSecret(key, value)], [true, false], key)
+})
+
+test('seals no digest, commit ID, flag, boolean, short number or ordinary setting', t => {
+  const entries = {
+    release: HEX,
+    versions: { auth: HEX },
+    image: `registry/app@sha256:${HEX}`,
+    integrity: `sha256-${RANDOM}`,
+    'signing-key-sha': HEX,
+    tenant: '3f2504e0-4f89-41d3-9a0c-0305e82c3301',
+    CLIENT_ID: RANDOM,
+    'new-login': { $flag: { variants: { on: { token: RANDOM } }, defaultVariant: 'on' } },
+    password: true,
+    'db-pw': 123,
+    tokenExpirationMsec: 864_000_000,
+    SORT_KEY: 'created_at',
+    'feature-key': 'checkout-v2',
+    'token-lifetime': '3600000ms',
+    handler: 'com.example.OAuth2LoginSuccessHandler',
+    label: 'password required',
+    config: '[auth]\ntype = htpasswd\nhtpasswd_filename = /etc/users\n',
+  }
+  t.deepEqual(secretKeys(entries), [])
+})
+
+test('seals the copies of a secret, and those of a plain word only after expansion', t => {
+  const entries = { db: { password: HEX }, alias: [`app/${HEX}`], TOKEN: 'postgres', HOST: 'postgres' }
+  t.deepEqual(secretKeys(entries), ['db', 'alias', 'TOKEN'])
+  t.deepEqual(secretKeys(entries, true), ['db', 'alias', 'TOKEN', 'HOST'])
+})
+
+test('a redacted line keeps its name, and no part of its secret', t => {
+  const lines = [`  weather: ${RANDOM}`, `${RANDOM}=`, 'requirepass tiger=lily', 'port 6379']
+  t.deepEqual(lines.map(redactLine), ['  weather:…', '…', '…', 'port 6379'])
 })

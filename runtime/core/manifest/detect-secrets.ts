@@ -1,5 +1,7 @@
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
+import { isFlagEntry } from './flags/flag.ts'
 import { isSecretReference } from './secret-reference.ts'
+import { isPasswordLike, isRandom } from './secret-shapes.ts'
 
 /** Prefixes that identify a secret regardless of its key. */
 const SECRET_PREFIXES = new RegExp(
@@ -50,19 +52,66 @@ const FILE =
   /^(?:~|\.{1,2})?\/[a-z_-]{2,}(?:\/[\w.@-]+)*$|^[A-Za-z]:[\\/]|^[\w./-]+\.(?:pem|key|txt|json|ya?ml|crt|p12|pfx|jks)$/
 
 /**
- * Guesses whether an entry is a secret, from its key or from anything in its value. CLI warnings, `--seal` on a file
- * and redaction in the inspector all use this one heuristic. It never causes a rejection. References, placeholders and
- * sealed values do not count.
+ * Guesses whether an entry is a secret, from its key or from anything in its value. Sealing, warnings and redaction all
+ * use this one heuristic. References, placeholders and sealed values do not count.
  */
 export function isLikelySecret(key: string, value: unknown): boolean {
-  if (typeof value === 'string') return isNamedSecret(key, value) || holdsSecret(value)
-  if (typeof value === 'number') return isNamedSecret(key, String(value))
+  return someText(key, value, isSecretText)
+}
+
+/**
+ * The part of `isLikelySecret` that rests on a secret's usual name or on a known format. `validate --strict` fails on
+ * it, so a new rule belongs to `isSuspect`.
+ */
+export function isEvidentSecret(key: string, value: unknown): boolean {
+  return someText(key, value, isEvident)
+}
+
+/** A shorter secret appears in other values by chance. */
+const COPY_LENGTH_MIN = 6
+
+/**
+ * Returns the keys to seal by a guess: likely secrets, and entries that contain a copy of one. A flag is never among
+ * them. A password such as `postgres` also appears by chance, so its copies count only if variables were expanded.
+ */
+export function secretKeys(
+  entries: Readonly<Record<string, unknown>>,
+  isExpanded = false,
+): readonly string[] {
+  const candidates = Object.entries(entries).filter(([, value]) => !isFlagEntry(value))
+  const found = new Set<string>()
+  const originals = new Set<string>()
+  for (const [key, value] of candidates)
+    someText(key, value, (name, text) => {
+      if (!isSecretText(name, text)) return false
+      found.add(key)
+      if (isExpanded ? text.length >= COPY_LENGTH_MIN : isPasswordLike(text)) originals.add(text)
+      return false
+    })
+  const texts = [...originals]
+  const isCopy = (_: string, text: string): boolean => texts.some(original => text.includes(original))
+  return candidates
+    .filter(([key, value]) => found.has(key) || someText(key, value, isCopy))
+    .map(([key]) => key)
+}
+
+/** Whether a string or number in a value passes a test, which also receives its dotted name. */
+function someText(key: string, value: unknown, test: (name: string, text: string) => boolean): boolean {
+  if (typeof value === 'string' || typeof value === 'number') return test(key, String(value))
   if (typeof value !== 'object' || value === null || isSealed(value) || isSecretReference(value)) return false
-  if (Array.isArray(value)) return value.some(one => isLikelySecret(key, one))
+  if (Array.isArray(value)) return value.some(one => someText(key, one, test))
   const { name, value: named } = value as Readonly<Record<string, unknown>>
   // Container specs list variables as `{ name: DB_PASSWORD, value: … }`.
-  if (typeof name === 'string' && isLikelySecret(name, named)) return true
-  return Object.entries(value).some(([inner, one]) => isLikelySecret(`${key}.${inner}`, one))
+  if (typeof name === 'string' && someText(name, named, test)) return true
+  return Object.entries(value).some(([inner, one]) => someText(`${key}.${inner}`, one, test))
+}
+
+function isSecretText(name: string, text: string): boolean {
+  return isEvident(name, text) || isSuspect(name, text.trim()) || holdsSuspect(text)
+}
+
+function isEvident(name: string, text: string): boolean {
+  return isNamedSecret(name, text) || holdsSecret(text)
 }
 
 function isNamedSecret(name: string, text: string): boolean {
@@ -83,6 +132,84 @@ function holdsSecret(whole: string): boolean {
   for (const setting of SETTINGS)
     for (const [, name = '', inner = ''] of text.matchAll(setting))
       if (isNamedSecret(name, inner)) return true
+  return false
+}
+
+/** Last words of a name whose value is public, or only describes a secret. */
+const DESCRIPTION = new RegExp(
+  String.raw`(?:^|-)(?:${[
+    '(?<!secret-)id|sid|uuid|name|user|path|file|dir|url|address|host|domain|cert|certificate|model',
+    'type|header|prefix|algorithm|pattern|regex|alphabet|policy|length|ttl|at|day',
+    '(?:public|publishable|pub|site|sort|cache|routing|partition|idempotency)-?key|(?:existing|pull)-secret',
+    '(?<!(?:password|key|secret|token|api)-)hash|etag|integrity',
+  ].join('|')})s?\d*$`,
+)
+/** A name with one of these words holds a digest or a commit ID, as in `versions.auth`. */
+const BUILD_NAME =
+  /(?:^|-)(?:sha\d*|digest|checksum|fingerprint|commit|rev|revision|version|release|image|tag)s?(?:-|$)/
+/** Words that may name a secret. Those of the last line count only at the end. */
+const SUSPECT_NAME = new RegExp(
+  [
+    String.raw`(?:passw(?:or)?d|passphrase|secret|token|credential|key|salt|pepper)s?\d*(?:-|$)`,
+    String.raw`(?:^|-)(?:pass|pwd?|creds?)\d*(?:-|$)`,
+    String.raw`(?:^|-)(?:auth|authorization|bearer|cookie|licen[cs]e|hmac|seed|signature|[as]k)-?\d*$`,
+  ].join('|'),
+)
+/** Short forms of `password`, and directives that set one. */
+const PASSWORD_NAME = /(?:^|-)(?:(?:root|bind)?pw|psw|pswd|psk|(?:require|db|smtp|bind)pass|masterauth)\d*$/
+const WEBHOOK_NAME = /hook|(?:^|-)(?:dsn|rpc|ping)(?:-|$)/
+
+/** Judges a value whose name or shape alone is not evident. */
+function isSuspect(key: string, text: string): boolean {
+  if (text.length > SCAN_LENGTH_MAX || isEmpty(text) || FILE.test(text)) return false
+  if (/^https?:\/\/\S+$/.test(text)) return hasTokenInUrl(key, text)
+  if (REFERENCE.test(text)) return false
+  const mayBePassword = isPasswordLike(text)
+  if (!mayBePassword && !/pw|psw|psk|pass|auth/i.test(key)) return false
+  const name = toKebabCase(key)
+  if (PASSWORD_NAME.test(name)) return !/^[\d.+-]+$/.test(text) || /^\d{4}/.test(text)
+  if (!mayBePassword || DESCRIPTION.test(name)) return false
+  return isRandom(text) || (SUSPECT_NAME.test(name) && !BUILD_NAME.test(name))
+}
+
+/** The address of a webhook is its credential. */
+function hasTokenInUrl(key: string, url: string): boolean {
+  const isHook = WEBHOOK_NAME.test(toKebabCase(key)) || url.includes('hook')
+  const parts = url.split(/[/?&=:#]/).slice(4)
+  return isHook && parts.some(part => part.length >= 16 && isPasswordLike(part))
+}
+
+const SUSPECT_FORMATS = new RegExp(
+  [
+    // Password hashes of crypt, htpasswd, LDAP, Django and PostgreSQL.
+    String.raw`\$(?:2[abxy]|argon2(?:id?|d)|[1567y]|apr1|scrypt|pbkdf2[\w-]{0,9})\$[\w./=,+$]{16}`,
+    String.raw`\{S?(?:SHA\d{0,3}|MD5)\}[\w+/]{16}|pbkdf2[_:]sha\d{1,3}[$:]\d|SCRAM-SHA-\d{1,3}\$\d|"md5[\da-f]{32}"`,
+    String.raw`\b(?:Bearer|Basic) (?=[\w+/.~-]{0,99}(?:\d|[a-z][A-Z]))[\w+/.~-]{12}`,
+    // A URL with a token as its user, or with a slash in its password.
+    String.raw`://[A-Za-z\d]{20,200}@|://[\w.-]{0,64}:(?!\d{1,5}/|\$\{)[^\s@:/]{0,99}/[^\s@]{0,99}@\w`,
+    // Lines of `.pgpass`, of PgBouncer's user list, and of HAProxy.
+    String.raw`^[\w.*/-]{1,255}:(?:\d{4,5}|\*):[\w*-]{1,64}:[\w*@.-]{1,64}:\S|^"[\w@.-]{1,64}" "[^"\s]{1,256}"\r?$`,
+    String.raw`\bstats auth [\w.-]{1,64}:[^\s$"{]`,
+  ].join('|'),
+  'm',
+)
+
+/** Matches `$conf['password'] = 'x'`, `define('KEY', 'x')`, `<password>x<`, and a line such as `requirepass x`. */
+const OTHER_SETTINGS = [
+  /["']([A-Za-z][\w.-]{0,63})["']\]?[ \t]{0,40}(?:=>?|,(?=[^,\n]{1,260}\)))[ \t]{0,40}["']([^"'\n]{1,256})["']/g,
+  /(?<![\w.-])([A-Za-z][\w.-]{0,63})[ \t]{0,40}[=:][ \t]{0,40}["']([^"'\n]{1,256})["']/g,
+  /<([A-Za-z][\w.-]{0,63})>([^<\n]{1,256})</g,
+  /(?:^[ \t]{0,40}|(?<=\b(?:auth|user \S{1,64}|set) \$?))([A-Za-z][\w.-]{0,63})[ \t]{1,40}["']?([^\s"'=:{$][^\s"';]{0,255})["']?;?\r?\n/gm,
+]
+
+/** Looks for what `holdsSecret` does not recognize in a file, a connection string or a URL. */
+function holdsSuspect(whole: string): boolean {
+  if (!/[\s=:$<{]/.test(whole)) return false
+  const text = whole.slice(0, SCAN_LENGTH_MAX).replaceAll(TEMPLATE_OUTPUT, '${value}')
+  if (SUSPECT_FORMATS.test(text)) return true
+  for (const setting of [...SETTINGS, ...OTHER_SETTINGS])
+    for (const [, name = '', inner = ''] of text.matchAll(setting))
+      if (isNamedSecret(name, inner) || isSuspect(name, inner)) return true
   return false
 }
 
@@ -158,5 +285,9 @@ export function redactText(text: string): string {
  */
 export function redactLine(line: string): string {
   if (line.startsWith('…')) return '…'
-  return isLikelySecret('', line) ? `${line.slice(0, line.search(/[:=]/) + 1)}…` : line
+  if (!isLikelySecret('', `${line}\n`)) return line
+  const label = line.slice(0, line.search(/[:=]/) + 1)
+  // The first separator may be inside the secret, as in `requirepass a=b`, or be its padding.
+  const name = label.slice(0, -1).trim()
+  return isPasswordLike(name) || isLikelySecret('', `${name}\n`) ? '…' : `${label}…`
 }
