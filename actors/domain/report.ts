@@ -214,3 +214,7 @@ export function hasSlowProcess(processes: readonly ProcessReport[] = []): boolea
 export function isContainer(processes: readonly ProcessReport[] = []): boolean {
   return processes.some(({ container }) => container !== undefined)
 }
+
+export function isKubeSync({ process, slow }: Pick<ProcessReport, 'process' | 'slow'>): boolean {
+  return slow === true && process === 'kube-sync'
+}

@@ -22,10 +22,10 @@ export function breakGlassOption(): Option {
 export async function breakGlass(
   { io, settings }: Session,
   client: Client,
-  { path, set, remove, seal, unseal }: Edit,
+  { path, set, remove, seal, sealNew, unseal }: Edit,
   { from, force }: { readonly from: string | undefined; readonly force: boolean | undefined },
 ): Promise<JobView> {
-  const change = { path: absolute(path), set, remove, seal, unseal, from: from && Number(from) }
+  const change = { path: absolute(path), set, remove, seal, sealNew, unseal, from: from && Number(from) }
   // A draft is judged at the regular pace, so its problems need not stop an urgent publication.
   const draft = await client.post<RequestView>('/api/v1/requests', { changes: [change], emergency: true })
   const route = `/api/v1/requests/${draft.id}`

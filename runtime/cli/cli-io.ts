@@ -26,9 +26,11 @@ export interface CliIo {
   readonly watched: boolean
   /**
    * Whether results go to a terminal, where likely secrets are redacted because others may see the screen. Scripts get
-   * the real values.
+   * the real values, except in diffs.
    */
   readonly redacts: boolean
+  /** Whether diffs omit likely secrets. That includes pipes, because a pipeline's log has many readers. */
+  readonly masksDiffs: boolean
   paint(style: Style, text: string): string
 }
 
@@ -36,7 +38,7 @@ export interface CliIo {
  * Creates the I/O of this process. Uses color only on a terminal and unless disabled. Escapes control characters in
  * all terminal output, while a pipe receives the exact bytes.
  */
-export function createIo(settings: Settings): CliIo {
+export function createIo(settings: Settings, reveals = false): CliIo {
   const quiet = settings.isOn('quiet')
   const verbose = settings.isOn('verbose')
   const plain =
@@ -56,7 +58,8 @@ export function createIo(settings: Settings): CliIo {
   const fitting = (line: string): string => printableText(line).replaceAll('\n', ' ').slice(0, width())
   return {
     watched,
-    redacts: process.stdout.isTTY === true,
+    redacts: process.stdout.isTTY === true && !reveals,
+    masksDiffs: !reveals,
     out(text) {
       clear()
       process.stdout.write(answer(text))

@@ -61,7 +61,7 @@ test('a string that YAML 1.1 would parse as false is declared with a warning', a
   t.notRegex(err, /day/)
 })
 
-test('a likely secret is named but never shown, and is sealed on request', async t => {
+test('a likely secret is named but never shown, and is sealed unless the user declines', async t => {
   const { home, up, konor } = await startCluster(t)
   await up()
   const secrets = ['hunter2', 'sk_live_hunter2', '20021991']
@@ -80,11 +80,11 @@ test('a likely secret is named but never shown, and is sealed on request', async
   }
   t.regex(
     (await run('import', '/shop', '.env', '--dry-run')).err,
-    /^DB_PASSWORD, NOTE, PIN_PASSWORD look like/,
+    /^would seal .*: DB_PASSWORD, NOTE, PIN_PASSWORD\n/,
   )
   t.regex((await run('import', '/shop', '.env', '--dry-run', '-o', 'json')).out, /"secret": true/)
   t.regex(
-    (await run('import', '/open', '.env')).err,
+    (await run('import', '/open', '.env', '--no-seal')).err,
     /DB_PASSWORD, NOTE, PIN_PASSWORD in \/open look like secrets but are not sealed/,
   )
   t.regex((await run('import', '/shop', '.env', '--seal')).err, /^sealing DB_PASSWORD, NOTE, PIN_PASSWORD\n/)

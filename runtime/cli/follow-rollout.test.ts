@@ -68,6 +68,7 @@ function setUpWith(revisions: readonly RevisionView[], ...answers: readonly Grou
     frame() {},
     watched: false,
     redacts: false,
+    masksDiffs: true,
     paint: (_style, text) => text,
   }
   let asked = 0

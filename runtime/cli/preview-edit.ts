@@ -25,7 +25,7 @@ export async function previewEdit(
   const path = absolute(edit.path)
   const print = async ({ diff }: Preview): Promise<void> => {
     // Like the edit itself, the text keeps possible secrets and the content of files out of a script's log.
-    const text = (): string => renderDiff(diff, { paint: io.paint, redacts: true, hiddenKeys: fromFile })
+    const text = (): string => renderDiff(diff, { paint: io.paint, masksDiffs: true, hiddenKeys: fromFile })
     await session.print({ data: { dryRun: true, diff }, names: [`configset${path}`], text })
     printWarnings(io, diff)
     if (diff.changed && diff.groups.length === 0 && diff.hidden === undefined)

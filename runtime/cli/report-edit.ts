@@ -20,6 +20,8 @@ export interface Edit {
   /** Keys to seal, and sealed keys to store as plaintext. */
   readonly seal?: readonly string[]
   readonly unseal?: readonly string[]
+  /** Likely secrets, which central seals if they are new. */
+  readonly sealNew?: readonly string[]
   /** Keys whose value came from a file. Such a value may be a secret and must not appear in a script's log. */
   readonly fromFile: ReadonlySet<string>
 }

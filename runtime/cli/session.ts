@@ -39,7 +39,7 @@ export interface Session {
 
 export async function openSession(command: Command): Promise<Session> {
   const settings = await sectionSettings(command, 'client')
-  const io = createIo(settings)
+  const io = createIo(settings, command.opts()['reveal'] === true)
   const format = (settings.text('output') ?? 'table') as OutputFormat
   const timeoutMs = settings.durationMs('timeout')
   let hasWarnedOfStale = false

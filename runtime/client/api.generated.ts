@@ -2391,6 +2391,8 @@ export interface PatchConfigPathListBody {
   readonly seal?: ReadonlyArray<string>
   /** sealed keys in `set` to store as plaintext */
   readonly unseal?: ReadonlyArray<string>
+  /** keys in `set` to seal if they are new, unless kube-sync delivers the ConfigSet */
+  readonly sealNew?: ReadonlyArray<string>
 }
 
 export interface PutConfigPathKeyBody {
@@ -2406,6 +2408,8 @@ export interface PostImportBody {
     readonly path: string
     readonly set: { readonly [key: string]: unknown }
     readonly seal?: ReadonlyArray<string>
+    /** keys in `set` to seal if they are new, unless kube-sync delivers the ConfigSet */
+    readonly sealNew?: ReadonlyArray<string>
   }>
 }
 
@@ -2905,6 +2909,8 @@ export interface PostRequestsBody {
     readonly seal?: ReadonlyArray<string>
     /** sealed keys in `set` to store as plaintext */
     readonly unseal?: ReadonlyArray<string>
+    /** keys in `set` to seal if they are new, unless kube-sync delivers the ConfigSet */
+    readonly sealNew?: ReadonlyArray<string>
   }>
   readonly documents?: string | ReadonlyArray<{ readonly [key: string]: unknown }>
   readonly submit?: boolean
@@ -2933,6 +2939,8 @@ export interface PutRequestsIdBody {
     readonly seal?: ReadonlyArray<string>
     /** sealed keys in `set` to store as plaintext */
     readonly unseal?: ReadonlyArray<string>
+    /** keys in `set` to seal if they are new, unless kube-sync delivers the ConfigSet */
+    readonly sealNew?: ReadonlyArray<string>
   }>
   readonly documents?: string | ReadonlyArray<{ readonly [key: string]: unknown }>
   readonly submit?: boolean
@@ -2999,6 +3007,8 @@ export interface PostRequestsPreviewBody {
     readonly seal?: ReadonlyArray<string>
     /** sealed keys in `set` to store as plaintext */
     readonly unseal?: ReadonlyArray<string>
+    /** keys in `set` to seal if they are new, unless kube-sync delivers the ConfigSet */
+    readonly sealNew?: ReadonlyArray<string>
   }>
   readonly documents?: string | ReadonlyArray<{ readonly [key: string]: unknown }>
 }

@@ -202,10 +202,20 @@ const guidesANewConfigSet: Scenario = async (t, { ben, person, page }) => {
   await person.waitForText('This value ends with whitespace')
   await isAccessible(t, person, 'new-set')
   await button(page, 'Trim').click()
+  await button(page, 'Add a key').click()
+  await field(page, 'Key 3').fill('db-pw')
+  await field(page, 'Value 3').fill('tiger')
   await field(page, 'Value 2').press('Enter')
   await button(page, 'Apply').click()
   await page.waitForURL('**/config/typed/new')
   t.is((await ben('GET', 'config/typed/new/host')).body.value, 'db.internal')
+  t.truthy((await ben('GET', 'config/typed/new/db-pw')).body.value.$sealed)
+  await page.getByLabel('New key').fill('mail-pw')
+  await button(page, 'Add').click()
+  await field(page, 'Value of mail-pw').fill('lily')
+  await person.clickAndConfirm('Apply')
+  await page.waitForURL('**/jobs/*')
+  t.truthy((await ben('GET', 'config/typed/new/mail-pw')).body.value.$sealed)
 }
 
 const describesTheRollout: Scenario = async (t, { ben, person, page }) => {

@@ -29,6 +29,7 @@ import {
   urgentOption,
   urgentQuery,
 } from '../queue-options.ts'
+import { revealOption } from '../reveal-option.ts'
 
 interface ApplyOptions extends ManifestFlags, QueueFlags {
   readonly file: readonly string[]
@@ -64,6 +65,7 @@ export function declareApply(program: CliCommand): void {
     .addOption(supersedeOption())
     .addOption(urgentOption())
     .addOption(ignoreRequestsOption())
+    .addOption(revealOption())
     .example('konor apply -f payments.yaml --wait', 'Apply a file and wait for the rollout')
     .example('konor apply -f manifests/ --dry-run', 'Preview the changes in a directory')
     .example('konor apply -f shop/ --prune /shop --wait', 'Also delete the ConfigSets whose files are gone')

@@ -24,6 +24,7 @@ import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
 import { allowJumpOption } from '../allow-jump.ts'
 import type { JumpOptions } from '../../core/contract/writes.ts'
+import { revealOption } from '../reveal-option.ts'
 
 const POLL_MS = 1_000
 
@@ -69,6 +70,7 @@ function declareComparison(config: CliCommand): void {
     )
     .argument('<a>', 'ConfigSet path, or group/NAME')
     .argument('<b>', 'ConfigSet path, or group/NAME')
+    .addOption(revealOption())
     .example('konor config diff /shop/staging /shop/prod', 'Compare two ConfigSets')
     .example('konor config diff group/shop-staging group/shop-prod', 'Compare what two groups run')
     .next('konor config promote FROM TO KEY.')
@@ -122,6 +124,7 @@ function declarePromote(config: CliCommand): void {
     .addOption(allowJumpOption())
     .option('--dry-run', 'print the changes and where their values ran, without promoting')
     .option('--wait', 'wait for the job to finish, and first for a change request to be published')
+    .addOption(revealOption())
     .example('konor config promote /shop/staging /shop/prod rate-limit --wait', 'Promote one key')
     .example(
       'konor config promote /shop/staging /shop/prod --all --dry-run',

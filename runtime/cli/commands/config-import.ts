@@ -19,6 +19,7 @@ import { finishWrite } from '../follow-job.ts'
 import { isPath } from '../../../actors/domain/names.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
+import { sealByGuess } from '../seal-by-guess.ts'
 import { allowJumpOption } from '../allow-jump.ts'
 import type { JumpOptions } from '../../core/contract/writes.ts'
 
@@ -69,12 +70,16 @@ export function declareConfigImport(config: CliCommand): void {
     .option('--string', 'treat every value as a string (.env, .properties, .ini, consul and configmap)')
     .addOption(expandOption())
     .addOption(commentsOption())
-    .option('--seal', 'seal entries whose key or value looks like a secret')
+    .option(
+      '--seal',
+      'seal every entry that looks like a secret (default: new keys only, and none with --as configmap)',
+    )
+    .option('--no-seal', 'do not seal entries that look like secrets')
     .addOption(allowJumpOption())
     .option('--dry-run', 'print each key with its type and value without importing')
     .option('--wait', 'wait for the job to finish')
     .example('konor config import /teams/shop .env --dry-run', 'Preview the keys and their types')
-    .example('konor config import /teams/shop .env --seal --wait', 'Import and seal passwords and tokens')
+    .example('konor config import /teams/shop .env --wait', 'Import and seal passwords and tokens')
     .example(
       'konor config import /teams/shop appsettings.json --wait',
       'Import each top-level section as one key',
@@ -113,16 +118,18 @@ async function importFile(
     return { path: target, set, secrets: secretKeys(set, isExpanded) }
   })
   const secrets = changes.flatMap(one => one.secrets.map(key => (isTree ? `${one.path}/${key}` : key)))
-  printSecretNotes(session, isTree ? 'PATH' : path, secrets, options)
+  // A ConfigMap usually reaches its pods through `kube-sync`, which central does not know of yet.
+  const seal = options.seal ?? (as === 'configmap' ? false : undefined)
+  printSecretNotes(session, isTree ? 'PATH' : path, secrets, seal, options.dryRun === true)
   if (options.dryRun === true) return session.print(preview(changes, isTree))
   const client = session.client()
   const sealOf = (one: ImportChange) =>
-    options.seal === true && one.secrets.length > 0 ? one.secrets : undefined
+    seal === undefined ? sealByGuess(one.secrets) : seal && one.secrets.length > 0 && { seal: one.secrets }
   const query = { allowJump: options.allowJump }
   const [only] = changes
   if (isTree || only === undefined) {
     const body = jsonBody({
-      changes: changes.map(one => ({ path: one.path, set: one.set, seal: sealOf(one) })),
+      changes: changes.map(one => ({ path: one.path, set: one.set, ...sealOf(one) })),
     })
     const job = await client.write<JobView>('POST', '/api/v1/import', { body, query })
     note(`importing into ${namesText(changes.map(one => one.path))}`)
@@ -138,7 +145,7 @@ async function importFile(
     fromFile: new Set(Object.keys(set)),
   })
   const job = await client.write<JobView>('PATCH', configRoute(path), {
-    body: jsonBody({ set, remove: [], seal: sealOf(only) }),
+    body: jsonBody({ set, remove: [], ...sealOf(only) }),
     query,
   })
   await report(job)
@@ -175,10 +182,13 @@ function printSecretNotes(
   { io }: Session,
   path: string,
   secrets: readonly string[],
-  { seal = false, dryRun = false }: ImportOptions,
+  seal: boolean | undefined,
+  dryRun: boolean,
 ): void {
   const names = secrets.join(', ')
   if (secrets.length > 0 && seal) io.note(`${dryRun ? 'would seal' : 'sealing'} ${names}`)
+  else if (secrets.length > 0 && seal === undefined)
+    io.note(`${dryRun ? 'would seal' : 'sealing'} these likely secrets, if they are new: ${names}`)
   else if (secrets.length > 0 && dryRun)
     io.note(
       `${names} ${secrets.length === 1 ? 'looks like a secret: use --seal to seal it' : 'look like secrets: use --seal to seal them'}`,

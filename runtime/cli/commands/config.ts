@@ -3,7 +3,7 @@ import { type Client, jsonBody } from '../client/client.ts'
 import { RemoteError } from '../../client/remote-error.ts'
 import { finishEdit } from '../output/held-text.ts'
 import { configRoute, historyRoute, absolute } from '../resources/config-sets.ts'
-import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
+import { isLikelySecret, secretKeys } from '../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { withTrailingNewline } from '../../../agent/run/read-group.ts'
 import { redactedEntries, type EntryRow, entryColumns } from '../output/columns.ts'
@@ -27,6 +27,8 @@ import {
   urgentOption,
   urgentQuery,
 } from '../queue-options.ts'
+import { sealByGuess } from '../seal-by-guess.ts'
+import { revealOption } from '../reveal-option.ts'
 import { previewEdit } from '../preview-edit.ts'
 import { sequence, usageError } from '../arguments.ts'
 import { submitJob } from '../follow-job.ts'
@@ -111,6 +113,7 @@ function declareRead(config: CliCommand): void {
     .command('history')
     .summary('show the change history of a ConfigSet')
     .argument('<path>', 'ConfigSet path')
+    .addOption(revealOption())
     .example(
       'konor config history /teams/payments',
       'List each change with its author and outcome, newest first',
@@ -138,9 +141,12 @@ function declareWrites(config: CliCommand): void {
     .option('--string', 'treat every value as a literal string')
     .option(
       '--seal',
-      'seal these values and later values of the same keys; KEY without a value seals the current value',
+      'seal these values and later values of the same keys; KEY without a value seals the current value (default: seal new keys that look like secrets)',
     )
-    .option('--no-seal', 'store the values as plain text, even if the keys were sealed')
+    .option(
+      '--no-seal',
+      'store the values as plain text, even if they look like secrets or the keys were sealed',
+    )
     .option('--if-version <version>', 'apply only if the ConfigSet is still at this version')
     .option('--from <version>', 'base the change on this version when groups run different versions')
     .addOption(supersedeOption())
@@ -170,7 +176,10 @@ function declareWrites(config: CliCommand): void {
       const typed = entries.filter(entry => !existingKeys.includes(entry))
       const set = typedEntries(typed, asText)
       const named = [...existingKeys, ...Object.keys(set)]
-      const sealing = options.seal === undefined ? {} : { [options.seal ? 'seal' : 'unseal']: named }
+      const sealing =
+        options.seal === undefined
+          ? sealByGuess(secretKeys(set))
+          : { [options.seal ? 'seal' : 'unseal']: named }
       const fromFile = keysFromFiles(typed, asText)
       return change(session, { path, set, remove: [], ...sealing, fromFile }, options)
     })
@@ -282,7 +291,7 @@ function groupsRunPhrase(groups: readonly string[]): string {
 }
 
 async function change(session: Session, edit: Edit, options: WriteOptions): Promise<void> {
-  const { path, set, remove, seal, unseal, fromFile } = edit
+  const { path, set, remove, seal, sealNew, unseal, fromFile } = edit
   if (options.breakGlass === true && options.urgent !== true)
     throw usageError('--break-glass requires --urgent, and --message with the reason')
   const urgent = urgentQuery(session, options)
@@ -299,7 +308,7 @@ async function change(session: Session, edit: Edit, options: WriteOptions): Prom
         )
     }
   const write = {
-    body: jsonBody({ set, remove, seal, unseal }),
+    body: jsonBody({ set, remove, seal, sealNew, unseal }),
     query: { from, supersede, ignoreRequests, allowJump, force, ...urgent },
     ...(ifVersion === undefined ? {} : { headers: { 'if-match': `"${ifVersion}"` } }),
   }
@@ -350,6 +359,7 @@ function declareConfigUndo(config: CliCommand): void {
     .option('--to <version>', 'version to restore (default: remove the last change)')
     .option('--wait', 'wait for the job to finish')
     .option('--dry-run', 'print the effective change in each group without making it')
+    .addOption(revealOption())
     .example('konor config undo /teams/payments --wait', 'Undo the last change or deletion')
     .example('konor config undo /teams/payments --to 12', 'Restore version 12')
     .next(

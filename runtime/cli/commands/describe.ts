@@ -3,6 +3,7 @@ import { showRequest } from './request.ts'
 import { sequence, usageError } from '../arguments.ts'
 import type { CliCommand, ClientParts } from '../cli-command.ts'
 import { describeKey } from '../resources/config-sets.ts'
+import { revealOption } from '../reveal-option.ts'
 
 interface Options {
   readonly at?: string
@@ -23,6 +24,7 @@ export function declareDescribe(program: CliCommand, parts: ClientParts): void {
     .option('--at <seq>', "show an actor's state after this journal record")
     .option('--key <key>', 'show one key of a ConfigSet, with the groups that use it')
     .completes(names)
+    .addOption(revealOption())
     .example('konor describe group payments-prod', "Show a group's nodes, revisions and held paths")
     .example('konor describe configset /teams/payments', "Show a ConfigSet's entries, groups and processes")
     .example('konor describe job 01J…', "Show a job's steps with their attempts and errors")

@@ -15,6 +15,7 @@ import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
 import { fetchDiff } from '../client/fetch-diff.ts'
 import { jsonBody } from '../client/client.ts'
+import { revealOption } from '../reveal-option.ts'
 
 export function declareDiff(program: CliCommand): void {
   const subcommand = program
@@ -27,6 +28,7 @@ export function declareDiff(program: CliCommand): void {
     .argument('[kind]', '"deployment", to check one deployment for drift')
     .argument('[path]', 'deployment path')
     .completes(['deployment'])
+    .addOption(revealOption())
     .example('konor diff -f payments.yaml', 'Preview the changes in a file')
     .example('konor diff deployment /shop/orders-db', 'Check a deployment for drift')
     .example('konor diff', 'Preview a takeover after a restore')

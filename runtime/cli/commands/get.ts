@@ -3,6 +3,7 @@ import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
 import { printValues } from '../resources/group-values.ts'
 import type { CliCommand, ClientParts } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
+import { revealOption } from '../reveal-option.ts'
 
 type Flags = Readonly<Record<string, string | true>>
 
@@ -52,6 +53,7 @@ export function declareGet(program: CliCommand, parts: ClientParts): void {
     .option('--from <time>', 'start time for the audit log, such as 1h or 2026-01-31T12:00:00Z')
     .option('--to <time>', 'end time for the audit log')
     .completes(names)
+    .addOption(revealOption())
     .example('konor get groups', 'List all groups with their state')
     .example('konor get jobs', 'List changes and their authors')
     .example(
@@ -73,7 +75,8 @@ export function declareGet(program: CliCommand, parts: ClientParts): void {
     .example('konor get jobs -o name', 'Print names for a script')
     .example('konor get audit --actor key/ana --from 1h', 'Show the audit log for one API key')
     .next('konor describe KIND NAME.')
-    .run(async (session, kindName: string, name: string | undefined, { node, ...flags }: Flags) => {
+    .run(async (session, kindName: string, name: string | undefined, options: Flags) => {
+      const { node, reveal: _, ...flags } = options
       if (kindName === 'values') {
         filterOf(flags, undefined, resources)
         return printValues(session, name, node?.toString())

@@ -8,6 +8,7 @@ import { jobColumns, jobTitle } from '../output/columns.ts'
 import { groupLines } from '../output/job-progress.ts'
 import { printableItem } from '../output/print.ts'
 import { jobTimeoutHelp } from '../output/timeout-help.ts'
+import { revealOption } from '../reveal-option.ts'
 import { previewUndo } from '../preview-undo.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { jobRoute } from '../client/routes.ts'
@@ -35,6 +36,7 @@ export function declareJob(program: CliCommand): void {
       'Show, undo, cancel or retry a job, or read its log. Every change runs as a job. `konor get jobs` lists the job IDs.',
     )
     .example('konor job show 01J…', "Show a job's state and outcomes")
+    .addOption(revealOption())
     .example('konor job undo 01J… --wait', 'Undo a bad change everywhere')
     .next('konor describe job ID.')
   declareShow(job)

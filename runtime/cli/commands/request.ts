@@ -15,8 +15,11 @@ import { typedEntries, versionIn } from '../typed-entries.ts'
 import { renderEvidence } from '../output/evidence-text.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { forceUrgentOption, type QueueFlags, urgentOption, urgentQuery } from '../queue-options.ts'
+import { secretKeys } from '../../core/manifest/detect-secrets.ts'
+import { sealByGuess } from '../seal-by-guess.ts'
 import { repeated, usageError } from '../arguments.ts'
 import { addMergeOptions, type ManifestFlags, manifestQuery, mergeHeaders } from '../manifest-options.ts'
+import { revealOption } from '../reveal-option.ts'
 
 interface CreateOptions extends ManifestFlags {
   readonly title?: string
@@ -55,7 +58,11 @@ function declareCreate(request: CliCommand): void {
     )
     .option('--remove <key>', 'key to remove (repeatable)', repeated)
     .option('--string', 'treat every value as a literal string')
-    .option('--seal', 'seal these values, including in the draft')
+    .option(
+      '--seal',
+      'seal these values, including in the draft (default: seal new keys that look like secrets)',
+    )
+    .option('--no-seal', 'do not seal keys that look like secrets')
     .option('--from <version>', 'base the change on this version when groups run different versions')
     .option('--title <text>', 'title of the request')
     .option('--submit', 'submit the request for review immediately')
@@ -91,21 +98,22 @@ function notPublishable({ id, problems: errors }: RequestView): KonorError {
 async function contentOf(
   path: string | undefined,
   entries: readonly string[],
-  { file, remove = [], string: asText = false, seal = false, from }: CreateOptions,
+  { file, remove = [], string: asText = false, seal, from }: CreateOptions,
 ): Promise<object> {
   if ((path === undefined) === (file === undefined))
     throw usageError('expected either PATH KEY=VALUE… or -f FILE')
   if (path === undefined) {
     if (from !== undefined)
       throw usageError('--from cannot be combined with -f, because a manifest lists all entries')
-    if (seal) throw usageError('--seal cannot be combined with -f: use PATH KEY=VALUE --seal')
+    if (seal === true) throw usageError('--seal cannot be combined with -f: use PATH KEY=VALUE --seal')
     const sources = await readManifests(file ?? [])
     return { documents: sources.map(({ text }) => text).join('\n---\n') }
   }
   if (entries.length + remove.length === 0) throw usageError('expected KEY=VALUE, or --remove KEY')
   const set = typedEntries(entries, asText)
   const start = from === undefined ? undefined : versionIn('--from', from)
-  return { changes: [{ path, set, remove, from: start, seal: seal ? Object.keys(set) : undefined }] }
+  const sealing = seal === undefined ? sealByGuess(secretKeys(set)) : seal && { seal: Object.keys(set) }
+  return { changes: [{ path, set, remove, from: start, ...sealing }] }
 }
 
 function declareReads(request: CliCommand): void {
@@ -125,6 +133,7 @@ function declareReads(request: CliCommand): void {
     .command('show')
     .summary('show a change request with its approvals and diff')
     .argument('<id>', 'request ID')
+    .addOption(revealOption())
     .example('konor request show ID', 'Review a request before you approve it')
     .next('konor request approve ID --review DIGEST.')
     .run((session, id: string) => showRequest(session, id))

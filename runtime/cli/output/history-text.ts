@@ -9,7 +9,7 @@ import { noEffectText, uncheckedText } from '../../core/contract/value-text.ts'
 import { requestLines } from './job-text.ts'
 import { namesText } from './render-diff.ts'
 
-type Io = Pick<CliIo, 'paint' | 'redacts'>
+type Io = Pick<CliIo, 'paint' | 'masksDiffs'>
 
 /** One change in a version, or a version without changes. */
 interface Row extends FormattedChange {
@@ -58,11 +58,11 @@ function rowsOf(
   version: HistoryView,
   isWide: boolean,
   isPiped: boolean,
-  { paint, redacts }: Io,
+  { paint, masksDiffs }: Io,
 ): readonly Row[] {
   const { changes = [], changed = 0, deleted } = version
   const options = { paint, context: 1 }
-  const shown = redacts ? changes : changes.map(change => ({ ...change, isHidden: false }))
+  const shown = masksDiffs ? changes : changes.map(change => ({ ...change, isHidden: false }))
   const unnamed = changed - changes.length
   const formatted = [
     ...(deleted ? [{ line: 'deleted', below: [] }] : []),

@@ -15,8 +15,8 @@ export interface Printable {
   readonly data: unknown
   /** `kind/name` of each resource, for `-o name`. */
   readonly names: readonly string[]
-  /** The human-readable form. `isRedacted` is the redaction flag of `CliIo`. */
-  readonly text: (isWide: boolean, isRedacted: boolean) => string
+  /** The human-readable form. `isRedacted` and `masksDiffs` are the redaction flags of `CliIo`. */
+  readonly text: (isWide: boolean, isRedacted: boolean, masksDiffs?: boolean) => string
   /** Explains that a list is cut off. `konor get` prints it to standard error. */
   readonly note?: string
   /** The result as a diagram, if supported. */
@@ -65,7 +65,7 @@ export async function print(io: CliIo, format: OutputFormat, printable: Printabl
       return io.out(await drawn())
     }
     default:
-      return io.out(text(format === 'wide', io.redacts))
+      return io.out(text(format === 'wide', io.redacts, io.masksDiffs))
   }
 }
 

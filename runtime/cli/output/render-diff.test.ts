@@ -2,7 +2,7 @@ import test from 'ava'
 import type { EntryDiff } from '../../core/contract/views.ts'
 import { renderDiff } from './render-diff.ts'
 
-const io = { paint: (_style: string, text: string): string => text, redacts: false }
+const io = { paint: (_style: string, text: string): string => text, masksDiffs: false }
 
 function changed(key: string, before: unknown, after: unknown): EntryDiff {
   return { key, op: 'changed', before, after } as EntryDiff

@@ -10,7 +10,7 @@ import { mayChange } from '../../core/contract/deployment-views.ts'
 import { previewText } from './deployment-text.ts'
 import { withNodeScopeNames, noEffectText } from '../../core/contract/value-text.ts'
 
-interface Io extends Pick<CliIo, 'paint' | 'redacts'> {
+interface Io extends Pick<CliIo, 'paint' | 'masksDiffs'> {
   /** Keys whose values are never printed. */
   readonly hiddenKeys?: ReadonlySet<string>
 }
@@ -177,7 +177,7 @@ function section(of: Section, io: Io): string {
 function changeLines(change: EntryDiff, { path, isBrief = false }: Section, io: Io): readonly string[] {
   const { key, from, op } = change
   const isHidden = io.hiddenKeys?.has(key) === true
-  const { parts, unshown } = diffValues(io.redacts && !isHidden ? change : { ...change, isHidden }, BOUNDS)
+  const { parts, unshown } = diffValues(io.masksDiffs && !isHidden ? change : { ...change, isHidden }, BOUNDS)
   const more = unshown === 0 ? [] : [`… and ${unshown.toLocaleString('en')} more changes in ${key}`]
   const origin = from === undefined || from === path ? '' : `from ${from}`
   const lines = parts.map((part, at) => {

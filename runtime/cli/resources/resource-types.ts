@@ -162,8 +162,8 @@ const jobs: ResourceType = {
       await client.get(`/api/v1/groups/${encodeURIComponent(filter['group'])}`)
     return {
       ...printableList(found, jobColumns, ({ id }) => `job/${id}`),
-      text: (isWide, isRedacted) =>
-        renderTable(found, jobColumns, isWide, job => (isFiltered ? jobDetailLines(job, isRedacted) : [])),
+      text: (isWide, _isRedacted, masksDiffs = true) =>
+        renderTable(found, jobColumns, isWide, job => (isFiltered ? jobDetailLines(job, masksDiffs) : [])),
     }
   },
 }

@@ -31,6 +31,12 @@ export const sealing = {
   unseal: { ...array(text()), description: 'sealed keys in `set` to store as plaintext' },
 }
 
+/** Central resolves this option when it receives an edit, so a stored request never has it. */
+export const sealNew = {
+  ...array(text()),
+  description: 'keys in `set` to seal if they are new, unless kube-sync delivers the ConfigSet',
+}
+
 const state = oneOf('draft', 'pending-review', 'approved', 'published', 'rejected', 'withdrawn', 'stale')
 const successor = text('the `request/ID` or `job/ID` of the later apply that withdrew it')
 

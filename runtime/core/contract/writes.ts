@@ -340,7 +340,7 @@ export interface PruneOptions {
   readonly isForced: boolean
 }
 
-export type ImportedEntries = Pick<EntryChange, 'path' | 'set' | 'seal'>
+export type ImportedEntries = Pick<EntryChange, 'path' | 'set' | 'seal' | 'sealNew'>
 
 export interface EntryChange extends Confirmations {
   readonly path: string
@@ -348,6 +348,8 @@ export interface EntryChange extends Confirmations {
   readonly remove: readonly string[]
   /** New or existing keys to seal. They stay sealed afterwards. */
   readonly seal?: readonly string[]
+  /** Keys in `set` to seal if they are new, unless `kube-sync` delivers the path. */
+  readonly sealNew?: readonly string[] | undefined
   /** Sealed keys in `set` to store in plaintext. */
   readonly unseal?: readonly string[]
   /** The base version, if groups run different ones. Defaults to the running version. */
@@ -367,7 +369,10 @@ export interface EntryChange extends Confirmations {
 
 /** The content of a change request: entry changes and manifests. */
 export interface RequestContent extends MergeOptions, Confirmations {
-  readonly changes: readonly Pick<EntryChange, 'path' | 'set' | 'remove' | 'from' | 'seal' | 'unseal'>[]
+  readonly changes: readonly Pick<
+    EntryChange,
+    'path' | 'set' | 'remove' | 'from' | 'seal' | 'sealNew' | 'unseal'
+  >[]
   readonly sources: readonly ManifestSource[]
   /** Set by a promotion, for its only change. No route accepts it, so an edit removes it. */
   readonly evidence?: EvidenceView

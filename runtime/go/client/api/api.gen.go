@@ -5847,8 +5847,11 @@ type PatchConfigPathListBody struct {
 	Remove []string `json:"remove,omitempty"`
 
 	// Seal new or existing keys to seal. They remain sealed in later changes
-	Seal []string                   `json:"seal,omitempty"`
-	Set  map[string]json.RawMessage `json:"set,omitempty"`
+	Seal []string `json:"seal,omitempty"`
+
+	// SealNew keys in `set` to seal if they are new, unless kube-sync delivers the ConfigSet
+	SealNew []string                   `json:"sealNew,omitempty"`
+	Set     map[string]json.RawMessage `json:"set,omitempty"`
 
 	// Unseal sealed keys in `set` to store as plaintext
 	Unseal []string `json:"unseal,omitempty"`
@@ -6441,9 +6444,12 @@ type PostHooksGitAnswerOutcome string
 type PostImportBody struct {
 	Changes []struct {
 		// Path A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.
-		Path string                     `json:"path"`
-		Seal []string                   `json:"seal,omitempty"`
-		Set  map[string]json.RawMessage `json:"set"`
+		Path string   `json:"path"`
+		Seal []string `json:"seal,omitempty"`
+
+		// SealNew keys in `set` to seal if they are new, unless kube-sync delivers the ConfigSet
+		SealNew []string                   `json:"sealNew,omitempty"`
+		Set     map[string]json.RawMessage `json:"set"`
 	} `json:"changes"`
 }
 
@@ -6673,8 +6679,11 @@ type PostRequestsBody struct {
 		Remove []string `json:"remove,omitempty"`
 
 		// Seal new or existing keys to seal. They remain sealed in later changes
-		Seal []string                   `json:"seal,omitempty"`
-		Set  map[string]json.RawMessage `json:"set,omitempty"`
+		Seal []string `json:"seal,omitempty"`
+
+		// SealNew keys in `set` to seal if they are new, unless kube-sync delivers the ConfigSet
+		SealNew []string                   `json:"sealNew,omitempty"`
+		Set     map[string]json.RawMessage `json:"set,omitempty"`
 
 		// Unseal sealed keys in `set` to store as plaintext
 		Unseal []string `json:"unseal,omitempty"`
@@ -6762,8 +6771,11 @@ type PostRequestsPreviewBody struct {
 		Remove []string `json:"remove,omitempty"`
 
 		// Seal new or existing keys to seal. They remain sealed in later changes
-		Seal []string                   `json:"seal,omitempty"`
-		Set  map[string]json.RawMessage `json:"set,omitempty"`
+		Seal []string `json:"seal,omitempty"`
+
+		// SealNew keys in `set` to seal if they are new, unless kube-sync delivers the ConfigSet
+		SealNew []string                   `json:"sealNew,omitempty"`
+		Set     map[string]json.RawMessage `json:"set,omitempty"`
 
 		// Unseal sealed keys in `set` to store as plaintext
 		Unseal []string `json:"unseal,omitempty"`
@@ -7083,8 +7095,11 @@ type PutRequestsIDBody struct {
 		Remove []string `json:"remove,omitempty"`
 
 		// Seal new or existing keys to seal. They remain sealed in later changes
-		Seal []string                   `json:"seal,omitempty"`
-		Set  map[string]json.RawMessage `json:"set,omitempty"`
+		Seal []string `json:"seal,omitempty"`
+
+		// SealNew keys in `set` to seal if they are new, unless kube-sync delivers the ConfigSet
+		SealNew []string                   `json:"sealNew,omitempty"`
+		Set     map[string]json.RawMessage `json:"set,omitempty"`
 
 		// Unseal sealed keys in `set` to store as plaintext
 		Unseal []string `json:"unseal,omitempty"`

@@ -1,7 +1,7 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { DiffView, GroupView } from '../../../core/contract/views.ts'
 import { unreplacedWarnings } from '../../../core/contract/preview-warnings.ts'
-import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
+import { isLikelySecret, secretKeys } from '../../../core/manifest/detect-secrets.ts'
 import { openPage } from '../../app/route.ts'
 import { send, Problem, problemOf } from '../../data/api.ts'
 import { usePermissionBlocker } from '../../data/session.ts'
@@ -54,19 +54,22 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
   const unreadable = wrong && `the value of ${wrong[0]} is invalid`
   const disabledReason =
     denied ?? start.disabledReason ?? unreadable ?? (concurrentChanges.length > 0 ? others : undefined)
-  const open = changes
-    .filter(({ key, after }) => !isSecret(key) && isLikelySecret(key, after))
-    .map(({ key }) => key)
-  const [isSealing, setSealing] = useState(false)
+  const written = Object.fromEntries(
+    changes.flatMap(({ key, after }) => (after === undefined ? [] : [[key, after]])),
+  )
+  const open = secretKeys(written).filter(key => !isSecret(key))
+  const [sealing, setSealing] = useState<Sealing>('sealNew')
   const [message, setMessage] = useState('')
   const [isUrgent, setUrgent] = useState(false)
   const body = {
-    set: Object.fromEntries(changes.flatMap(({ key, after }) => (after === undefined ? [] : [[key, after]]))),
+    set: written,
     remove: changes.filter(({ op }) => op === 'removed').map(({ key }) => key),
-    ...(isSealing && open.length > 0 && { seal: open }),
+    ...(sealing !== 'none' && open.length > 0 && { [sealing]: open }),
   }
   // A secret would appear in the shell history and the process list.
-  const hasSecret = open.length > 0 || changes.some(({ key, after }) => after !== undefined && isSecret(key))
+  const hasSecret =
+    open.length > 0 ||
+    Object.entries(written).some(([key, value]) => isSecret(key) || isLikelySecret(key, value))
   const { effect, allowJump, choice } = useJumpChoice(
     start,
     reach.groups,
@@ -80,7 +83,7 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
       <EntryChanges changes={changes} isSecret={isSecret} />
       <WhitespaceWarning values={body.set} />
       <ConcurrentChanges changes={concurrentChanges} isSecret={isSecret} editing={editing} />
-      {open.length > 0 && <SealChoice open={open} isSealing={isSealing} setSealing={setSealing} />}
+      {open.length > 0 && <SealChoice open={open} sealing={sealing} setSealing={setSealing} />}
       <p>{isUrgent ? URGENT_EFFECT : reach.text}</p>
       {approvals > 0 && (
         <p>This path needs {plural(approvals, 'approval')}. Select Request to start a review.</p>
@@ -222,23 +225,30 @@ function UrgentChoice({ isUrgent, setUrgent }: UrgentChoiceProps) {
   )
 }
 
+/** The field of the edit that lists the likely secrets. */
+type Sealing = 'sealNew' | 'seal' | 'none'
+
 interface SealChoiceProps {
   /** Keys whose new values look like secrets. */
   readonly open: readonly string[]
-  readonly isSealing: boolean
-  readonly setSealing: (isSealing: boolean) => void
+  readonly sealing: Sealing
+  readonly setSealing: (sealing: Sealing) => void
 }
 
-function SealChoice({ open, isSealing, setSealing }: SealChoiceProps) {
+function SealChoice({ open, sealing, setSealing }: SealChoiceProps) {
   return (
-    <label>
-      <input
-        type="checkbox"
-        checked={isSealing}
-        onChange={event => setSealing(event.currentTarget.checked)}
-      />{' '}
-      Seal {namesText(open)}. Central stores sealed values encrypted, and processes receive them decrypted.
-    </label>
+    <p>
+      <label>
+        Possible secrets: {namesText(open)}{' '}
+        <select value={sealing} onChange={event => setSealing(event.currentTarget.value as Sealing)}>
+          <option value="sealNew">Seal new keys</option>
+          <option value="seal">Seal all</option>
+          <option value="none">Do not seal</option>
+        </select>
+      </label>{' '}
+      Central stores sealed values encrypted, and processes receive them decrypted. If kube-sync delivers this
+      path, only Seal all takes effect.
+    </p>
   )
 }
 

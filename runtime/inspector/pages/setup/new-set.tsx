@@ -1,4 +1,7 @@
+import { useState } from 'preact/hooks'
+import { secretKeys } from '../../../core/manifest/detect-secrets.ts'
 import type { Page } from '../../../core/contract/views.ts'
+import { send } from '../../data/api.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
 import { useResource } from '../../data/resource.ts'
 import { usePermissionBlocker } from '../../data/session.ts'
@@ -6,7 +9,7 @@ import { Field } from '../../parts/form.tsx'
 import { namesText, pathHref, plural } from '../../parts/format-text.ts'
 import { isTypedSecret, type TypedText, parseTypedText } from '../config/typed-value.ts'
 import { ResourceForm } from './resource-form.tsx'
-import { documentOf } from './documents.ts'
+import { type Declared, documentOf } from './documents.ts'
 import { ONE_LINE_HINT, submitOnEnter } from '../config/editor/text-input.tsx'
 import { syntaxOf } from '../config/editor/syntax.ts'
 import { WhitespaceNotice } from '../config/whitespace.tsx'
@@ -49,11 +52,19 @@ export function NewSet() {
     const read = parseTypedText(row)
     return 'problem' in read || row.key.trim() === '' ? [] : [[row.key.trim(), read.value] as const]
   })
-  const secrets = rows.filter(hasSecret).map(({ key }) => key)
+  const values = Object.fromEntries(entries)
+  const secrets = secretKeys(values)
+  const [isSealing, setSealing] = useState(true)
+  const seal = async (): Promise<Declared> => {
+    const body = { path, entries: Object.fromEntries(entries.filter(([key]) => secrets.includes(key))) }
+    const sealed = await send<{ readonly entries: object }>('POST', '/seal/values', { body })
+    return documentOf('ConfigSet', { path }, { entries: { ...values, ...sealed.entries } })
+  }
   const denied = usePermissionBlocker(`configset${path.startsWith('/') ? path : '/'}`)
   return (
     <ResourceForm
-      document={documentOf('ConfigSet', { path }, { entries: Object.fromEntries(entries) })}
+      document={documentOf('ConfigSet', { path }, { entries: values })}
+      seal={isSealing && secrets.length > 0 ? seal : undefined}
       href={pathHref(path)}
       apiPath={`/config${path.split('/').map(encodeURIComponent).join('/')}/?limit=1`}
       denied={denied}
@@ -82,10 +93,14 @@ export function NewSet() {
         </div>
       </fieldset>
       {secrets.length > 0 && (
-        <p class="note warn">
-          Possible secrets: {namesText(secrets)}. Central stores them in plain text unless a schema seals
-          them. To seal a value yourself, omit it here and add it later on the ConfigSet’s page.
-        </p>
+        <label>
+          <input
+            type="checkbox"
+            checked={isSealing}
+            onChange={event => setSealing(event.currentTarget.checked)}
+          />{' '}
+          Seal the possible secrets: {namesText(secrets)}
+        </label>
       )}
     </ResourceForm>
   )

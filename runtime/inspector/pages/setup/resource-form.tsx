@@ -17,6 +17,8 @@ const COLLAPSE_ABOVE_CHARACTERS = 600
 
 interface ResourceFormProps {
   readonly document: Declared
+  /** Returns the document to review and send instead, with its secrets sealed. */
+  readonly seal?: (() => Promise<Declared>) | undefined
   /** The document as typed. It is sent instead, so that errors cite its lines. */
   readonly yaml?: string
   /** The declaration to replace. Without it, the resource must be new. */
@@ -35,6 +37,7 @@ interface ResourceFormProps {
 /** Central's dry-run result for a document. */
 interface Reviewed {
   readonly of: string
+  readonly document: Declared
   readonly diff: DiffView
   readonly needsRequest: boolean
 }
@@ -59,7 +62,7 @@ export function ResourceForm({
 /** Returns a form with the button Review, and the review that follows. Only a reviewed document can be applied. */
 export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
   const { document, yaml, base, denied } = props
-  const of = JSON.stringify([document, yaml, base?.specDigest])
+  const of = JSON.stringify([document, yaml, base?.specDigest, props.seal !== undefined])
   const [last, setReviewed] = useState<Reviewed>()
   const reviewed = last?.of === of ? last : undefined
   const isSame = base !== undefined && fieldChanges(base.document, document).length === 0
@@ -67,16 +70,17 @@ export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
   const discard = base === undefined || isSame || yaml !== undefined ? undefined : props.done
   const review = async (): Promise<void> => {
     await assertNameIsFree(props)
+    const sent = { ...props, document: (await props.seal?.()) ?? document }
     try {
-      const { diff } = await sendApply<{ readonly diff: DiffView }>(props, { dryRun: 'true' })
-      setReviewed({ of, diff, needsRequest: false })
+      const { diff } = await sendApply<{ readonly diff: DiffView }>(sent, { dryRun: 'true' })
+      setReviewed({ of, document: sent.document, diff, needsRequest: false })
     } catch (thrown) {
       if (!(thrown instanceof Problem) || !thrown.needsRequest) throw thrown
-      const body = { documents: yaml ?? [document] }
+      const body = { documents: yaml ?? [sent.document] }
       const { diff } = await send<{ readonly diff: DiffView }>('POST', '/requests/preview?keepEdits=false', {
         body,
       })
-      setReviewed({ of, diff, needsRequest: true })
+      setReviewed({ of, document: sent.document, diff, needsRequest: true })
     }
   }
   return {

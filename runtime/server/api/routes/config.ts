@@ -37,7 +37,7 @@ import {
   text,
 } from '../../../core/manifest/json-schema.ts'
 import type { Page, PathView } from '../../../core/contract/views.ts'
-import { sealing, startVersion } from '../../../core/contract/request-views.ts'
+import { sealing, sealNew, startVersion } from '../../../core/contract/request-views.ts'
 
 interface OfKey {
   readonly Params: { readonly path: string; readonly key: string }
@@ -219,7 +219,7 @@ function changeRoute(app: FastifyInstance, context: ApiContext): void {
     summary: 'Set and remove several keys of a ConfigSet in one job. `If-Match` takes the ConfigSet version',
     query: query({ ...editQuery, ...dryRunQuery }),
     params: pathParams,
-    body: closed({}, { set: mapOf(anyValue), remove: array(text()), ...sealing }),
+    body: closed({}, { set: mapOf(anyValue), remove: array(text()), ...sealing, sealNew }),
     answers: jobOrPreviewResponses,
     config: { isVersioned: true },
     bodyLimit: MANIFEST_BYTES_MAX,

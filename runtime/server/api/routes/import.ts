@@ -1,5 +1,6 @@
 import type { FastifyInstance } from 'fastify'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { sealNew } from '../../../core/contract/request-views.ts'
 import { anyValue, array, closed, mapOf, text } from '../../../core/manifest/json-schema.ts'
 import { DOCUMENTS_MAX, MANIFEST_BYTES_MAX } from '../../../core/manifest/manifest-bounds.ts'
 import { pathSchema } from '../../../core/manifest/schemas.ts'
@@ -10,7 +11,7 @@ import { addRoute, allowJumpQuery, jobResponses, query } from '../schemas/route-
 
 /** Sets keys in several ConfigSets in one job. */
 export function importRoutes(app: FastifyInstance, context: ApiContext): void {
-  const change = closed({ path: pathSchema, set: mapOf(anyValue) }, { seal: array(text()) })
+  const change = closed({ path: pathSchema, set: mapOf(anyValue) }, { seal: array(text()), sealNew })
   addRoute(app, 'POST', '/api/v1/import', {
     access: 'command',
     tag: 'config',

@@ -9,6 +9,7 @@ import {
   requestProgressSchema,
   type RequestView,
   sealing,
+  sealNew,
   startVersion,
   whoSchema,
 } from '../../../core/contract/request-views.ts'
@@ -69,7 +70,7 @@ const fields = {
     ...array(
       closed(
         { path: pathSchema },
-        { set: mapOf(anyValue), remove: array(text()), from: startVersion, ...sealing },
+        { set: mapOf(anyValue), remove: array(text()), from: startVersion, ...sealing, sealNew },
       ),
     ),
     maxItems: CHANGES_MAX,

@@ -1,5 +1,6 @@
 // Judges whether a rollout would see a service fail: it must load the change, and serve enough requests.
 
+import { isKubeSync } from '../../../../actors/domain/report.ts'
 import { ANSWERS_MIN, JUDGED_REQUESTS_MIN } from '../../../../actors/domain/traffic.ts'
 import type { GroupCode } from '../../../core/contract/protection-codes.ts'
 import type { Loads } from '../../../core/contract/service-evidence.ts'
@@ -8,7 +9,6 @@ import { visibleText } from '../../../lib/text/printable-text.ts'
 import {
   coverageOf,
   hadEnoughTraffic,
-  isKubeSync,
   isStartedByRun,
   listedServices,
   peakOf,

@@ -1,6 +1,6 @@
 // Derives from the nodes' reports what a rollout can observe of each service: how it loads a change, and its traffic.
 
-import type { ProcessReport } from '../../../../actors/domain/report.ts'
+import { isKubeSync, type ProcessReport } from '../../../../actors/domain/report.ts'
 import { REQUEST_SLOT_MS, REQUEST_SLOTS_MAX } from '../../../../actors/domain/request-counts.ts'
 import { isEnoughToJudge, NO_TRAFFIC, TRAFFIC_MEMORY_MS } from '../../../../actors/domain/traffic.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
@@ -61,10 +61,6 @@ function loadsOf(report: ProcessReport): Loads {
   if (report.loads !== undefined) return report.loads
   if (report.restartsOnChange || isKubeSync(report)) return 'restart'
   return report.wrapper ? 'unknown' : 'sdk'
-}
-
-export function isKubeSync({ process, slow }: Pick<ProcessReport, 'process' | 'slow'>): boolean {
-  return slow === true && process === 'kube-sync'
 }
 
 /** Only such a service can have `--port`. Its report does not show whether it has. */

@@ -12,6 +12,7 @@ import type { Confirmations, MergeOptions, RequestContent } from '../../../core/
 import { refuseTooLarge } from '../../../core/leader/fold-ahead.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { headOf } from '../../../core/leader/prepare/plan/compile-job.ts'
+import { keysToSeal } from '../../../core/leader/prepare/versions/keys-to-seal.ts'
 import { editedSet, pathRequestOf, withSealed } from '../../../core/leader/prepare/versions/edited-set.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { affectedBy } from '../../../core/leader/commands/approvals.ts'
@@ -324,9 +325,9 @@ function sealedContent(
   { changes, sources, evidence, pipeline, ...options }: RequestContent,
 ): RequestContent {
   return {
-    changes: changes.map(change => {
-      const { path, set, seal = [], unseal } = change
-      const given = withSealed(preparation.seals, path, set, seal)
+    changes: changes.map(({ sealNew, ...change }) => {
+      const { path, set, unseal } = change
+      const given = withSealed(preparation.seals, path, set, keysToSeal(preparation, { ...change, sealNew }))
       return { ...change, set: sealAt(preparation, path, given, { ...(unseal && { unseal }) }) }
     }),
     sources: sealedSources(preparation, read, sources),

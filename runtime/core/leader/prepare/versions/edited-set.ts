@@ -6,6 +6,7 @@ import type { Seals } from '../../../../lib/sealing/seals.ts'
 import type { EntryChange } from '../../../contract/writes.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import { agreedBaseline, entriesAt, baselineOf } from './baseline.ts'
+import { keysToSeal } from './keys-to-seal.ts'
 import type { Preparation } from '../../preparation.ts'
 import { withEdit } from '../../../manifest/edit-entries.ts'
 
@@ -20,7 +21,8 @@ export interface PathRequest {
 
 /** Returns the ConfigSet document that results from a per-key edit, with the requested keys sealed. */
 export function editedSet(preparation: Preparation, change: EntryChange): ConfigSetDocument {
-  const { path, from, set, remove, seal = [], unseal = [] } = change
+  const { path, from, set, remove, unseal = [] } = change
+  const seal = keysToSeal(preparation, change)
   const head = declaredSet(preparation, path)
   // A superseded rollout can end in this same record. The job then starts without recompiling.
   const without = change.supersede === true ? 'rolling' : undefined
