@@ -104,7 +104,8 @@ export async function bundleScript(main, outfile, options) {
     bundle: true,
     format: 'cjs',
     platform: 'node',
-    target: 'node20',
+    // The single executable embeds this version.
+    target: 'node24',
     // A script has no `import()`. Dynamically imported modules are still initialized lazily.
     supported: { 'dynamic-import': false },
     // Do not set `keepNames`. It names every closure at each creation, which costs 5% of a write's time.

@@ -19,19 +19,13 @@ const FILES_PER_PROCESS = { quick: 70, slow: 12 }
 /** Files with these path parts start first, in this order, because they take longest. */
 const FIRST = ['crash-matrix', 'end-to-end', 'shared']
 
-/**
- * V8 flags for short-lived processes on busy cores, where optimized code does not pay off. They save about a quarter
- * of the CPU time. They were measured on Node 20, and later versions reject some of them.
- */
-const SHORT_LIVED = process.versions.node.startsWith('20.')
-  ? [
-      '--interrupt-budget=500000',
-      '--always-sparkplug',
-      '--single-threaded-gc',
-      '--initial-old-space-size=256',
-      '--max-semi-space-size=64',
-    ]
-  : []
+/** V8 flags for short-lived processes on busy cores, where optimized code does not pay off. */
+const SHORT_LIVED = [
+  '--always-sparkplug',
+  '--single-threaded-gc',
+  '--initial-old-space-size=256',
+  '--max-semi-space-size=64',
+]
 
 // AVA reads the default export.
 // oxlint-disable-next-line import/no-default-export

@@ -19,7 +19,6 @@ const CLEAN_UP_LIMIT_MS = 30_000
 
 /** `isNewest` runs on the latest Node, and the others on the Node that runs this script. */
 const INSTALLATIONS = [
-  { npm: '10', isGlobal: true },
   { npm: '11', isGlobal: true },
   { npm: 'latest', isGlobal: true, isNewest: true },
   { npm: 'latest', isGlobal: false, isNewest: true },

@@ -1,11 +1,9 @@
 // Runs several test files in one AVA process, because loading the product takes longer than most files run.
-import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-const require = createRequire(import.meta.url)
 // `import test from 'ava'` returns this reference. AVA has no public way to prefix titles, and its version is pinned.
-const { refs } = require(join(require.resolve('ava'), '../../lib/worker/state.cjs'))
+const { refs } = await import(new URL('../lib/worker/state.js', import.meta.resolve('ava')).href)
 
 /**
  * Declares the tests of these files, each titled with its source file. They run one after another, so that each

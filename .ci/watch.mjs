@@ -2,8 +2,8 @@
 //
 //   node .ci/watch.mjs [AVA_ARGUMENT...]
 //
-// Without arguments, runs the `X.test.ts` of each changed `X.ts`. It polls, because the recursive `fs.watch` of
-// Node 20 on Linux watches single files, which many editors replace.
+// Without arguments, runs the `X.test.ts` of each changed `X.ts`. It polls, because the recursive `fs.watch`
+// on Linux watches single files, which many editors replace.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, statSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'

@@ -62,7 +62,7 @@ function compileEntry(original, output, compiler) {
     MULTIARCH: run(compiler, ['-print-multiarch']).trim(),
   }
   run(compiler, [
-    ...'-std=gnu11 -O1 -Wall -Wextra -Werror -s -static -nostdlib -no-pie -fno-pie -ffreestanding'.split(' '),
+    ...'-std=gnu2x -O1 -Wall -Wextra -Werror -s -static -nostdlib -no-pie -fno-pie -ffreestanding'.split(' '),
     ...'-fno-stack-protector -fno-asynchronous-unwind-tables -Wl,--build-id=none,-z,noexecstack'.split(' '),
     `-Wl,-Ttext-segment=0x${ADDRESS.toString(16)}`,
     ...Object.entries(constants).map(([name, value]) => `-D${name}=${JSON.stringify(value)}`),

@@ -26,7 +26,7 @@ jobs:
     timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 45 || 240 }}
     # The tests install Debian's packages, and create namespaces and mounts.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init --volume /tmp
     defaults:
       run:
@@ -57,9 +57,9 @@ jobs:
           env -u CI npm run test:full -- --shard ${{ matrix.shard }}
           exit "${status:-0}"
 
-  quick-on-node-26:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 15
+  quick-on-macos:
+    runs-on: macos-15
+    timeout-minutes: 20
     steps:
       - uses: actions/checkout@v4
         with:
@@ -70,25 +70,12 @@ jobs:
       - run: npm install --no-audit --no-fund
       - run: npm test
 
-  quick-on-macos:
-    runs-on: macos-15
-    timeout-minutes: 20
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          persist-credentials: false
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 24
-      - run: npm install --no-audit --no-fund
-      - run: npm test
-
   # JavaScript actions run in an Alpine container only on x64.
   quick-on-alpine:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     container:
-      image: node:24-alpine
+      image: node:26-alpine
       options: --init
     steps:
       # Without Git, the checkout is an archive and not a clone.
@@ -106,7 +93,7 @@ jobs:
     runs-on: ubuntu-24.04-arm
     timeout-minutes: 30
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init
     steps:
       - uses: actions/checkout@v4
@@ -127,7 +114,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --init
     steps:
       - uses: actions/checkout@v4

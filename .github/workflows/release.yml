@@ -27,7 +27,7 @@ jobs:
     timeout-minutes: 45
     # The executables ship this system's libraries, so it must be Debian 12.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --init
     steps:
       - uses: actions/checkout@v4
@@ -111,10 +111,10 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      # Trusted publishing needs Node.js 22.14 and npm 11.5.1, or later versions.
+      # Trusted publishing needs npm 11.5.1 or later.
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - run: gh release download "$GITHUB_REF_NAME" --dir dist
         env:
           GH_TOKEN: ${{ github.token }}
@@ -164,7 +164,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci --no-audit --no-fund && npm run build
         working-directory: .ci/site
       - uses: actions/upload-pages-artifact@v3

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { encodeCanonical } from './canonical/encode-canonical.ts'
 import { isKonorError } from './errors/konor-error.ts'
 import { type Token, decodeToken, encodeToken } from './token.ts'
@@ -42,7 +42,7 @@ test('rejects a truncated, altered or forged token without quoting it', t => {
     refused(wrong)
 })
 
-test('accepts a token that is quoted, follows a byte-order mark, or is wrapped by mail or a shell', t => {
+test('accepts a token that is quoted, follows a byte-order mark, or is wrapped by mail or a shell', async t => {
   const text = encodeToken(token)
   const quotes = fc.constantFrom(
     ['', ''],
@@ -65,7 +65,7 @@ test('accepts a token that is quoted, follows a byte-order mark, or is wrapped b
     '\u200b',
     '\u00ad\n',
   )
-  fc.assert(
+  await fc.assert(
     fc.property(quotes, breaks, fc.integer({ min: 1, max: 200 }), ([open, close], lineBreak, width) => {
       const lines = text.match(new RegExp(`.{1,${width}}`, 'g')) ?? []
       t.deepEqual(decodeToken(`\ufeff${open}${lines.join(lineBreak)}${close}\r\n`), token)
@@ -114,13 +114,13 @@ test('rejects a well-formed map with invalid fields', t => {
   }
 })
 
-test('random text and bytes always fail with KONOR_AGENT_BAD_TOKEN', t => {
+test('random text and bytes always fail with KONOR_AGENT_BAD_TOKEN', async t => {
   const texts = fc.oneof(
     fc.string(),
     fc.base64String().map(text => `konor1.${text}`),
     fc.uint8Array({ maxLength: 300 }).map(bytes => `konor1.${Buffer.from(bytes).toString('base64url')}`),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(texts, text => {
       const error = t.throws(() => decodeToken(text))
       t.true(isKonorError(error, 'KONOR_AGENT_BAD_TOKEN'))

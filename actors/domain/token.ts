@@ -74,14 +74,12 @@ export function containsToken(text: string): boolean {
  * them.
  */
 function stripWrapping(text: string): string {
-  return (
-    text
-      // Mail quote markers, and shell or quoted-printable line continuations.
-      .replaceAll(/^[> \t]+|[\\=]$/gm, '')
-      // Invisible format characters: byte-order marks, soft hyphens and zero-width spaces.
-      .replaceAll(/[\s\p{Cf}]/gu, '')
-      .replaceAll(/^["'`<„‚\p{Pi}\p{Pf}]+|["'`>\p{Pi}\p{Pf}]+$/gu, '')
-  )
+  return text
+    // Mail quote markers, and shell or quoted-printable line continuations.
+    .replaceAll(/^[> \t]+|[\\=]$/gm, '')
+    // Invisible format characters: byte-order marks, soft hyphens and zero-width spaces.
+    .replaceAll(/[\s\p{Cf}]/gu, '')
+    .replaceAll(/^["'`<„‚\p{Pi}\p{Pf}]+|["'`>\p{Pi}\p{Pf}]+$/gu, '')
 }
 
 /** Returns the token, or a description of the problem. */

@@ -1,6 +1,6 @@
 import { deepStrictEqual } from 'node:assert'
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Cohort, CohortSelection } from '../domain/cohort.ts'
 import { fromDelta, toDelta } from './selection-delta.ts'
 
@@ -21,10 +21,10 @@ const selections = fc
     }
   })
 
-test('a delta restores its selection, whatever the previous one was', t => {
+test('a delta restores its selection, whatever the previous one was', async t => {
   const property = fc.property(selections, selections, (before, after) => {
     const rollout = { cohort: before as Cohort, excused: before.excused }
     deepStrictEqual(fromDelta(rollout, toDelta(rollout, after)), after)
   })
-  t.notThrows(() => fc.assert(property))
+  await t.notThrowsAsync(fc.assert(property))
 })

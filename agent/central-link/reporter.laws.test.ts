@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { GroupReport } from '../../actors/domain/report.ts'
 import type { ReportMessage } from '../../runtime/network/links/protocol.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
@@ -104,8 +104,8 @@ class Reported {
   }
 }
 
-test('despite message loss, central converges to the true state and reports then stop', t => {
-  fc.assert(
+test('despite message loss, central converges to the true state and reports then stop', async t => {
+  await fc.assert(
     fc.property(fc.constantFrom(...GROUPS), fc.array(step, { maxLength: 60 }), (groups, steps) => {
       const reported = new Reported(groups)
       for (const one of steps) reported.take(one)

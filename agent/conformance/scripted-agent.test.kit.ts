@@ -88,7 +88,7 @@ export class ScriptedConnection {
 
   constructor(socket: Socket) {
     this.#socket = socket
-    socket.on('data', chunk => {
+    socket.on('data', (chunk: Buffer) => {
       this.#reader.push(chunk)
       for (let body = this.#reader.next(); body !== undefined; body = this.#reader.next())
         this.#requests.push(decodeCbor(body) as Fields)

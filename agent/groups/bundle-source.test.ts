@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
 import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
@@ -54,7 +54,7 @@ test('a decrypted bundle has the bytes of the same bundle without sealing', asyn
   const value = fc.constantFrom<CborValue>(1, 'a $sealed text', { b: 1, a: 2 }, [{ z: 1, y: { d: 1, c: 2 } }])
   const key = fc.constantFrom('a', 'b', 'long key', 'not $sealed', '__proto__')
   const rows = fc.uniqueArray(fc.tuple(key, value, fc.boolean()), { selector: ([name]) => name })
-  const law = fc.asyncProperty(rows, async all => {
+  const law = fc.property(rows, async all => {
     const bundleOf = (seals: boolean) => {
       const entries = all.map(([name, one, isSecret]) => [
         name,

@@ -1,6 +1,6 @@
 import { env } from 'node:process'
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import { sameGeneration } from '../store/group-record.ts'
 import type { GroupState } from './group-state.ts'
@@ -235,8 +235,8 @@ function missingAcknowledgement(observer: Observer, activation: number): string 
   return undefined
 }
 
-test('the activation invariants hold under any interleaving', t => {
-  t.notThrows(() =>
+test('the activation invariants hold under any interleaving', async t => {
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(fc.array(command, { maxLength: 80 }), fc.boolean(), (commands, carries) => {
         const observer = new Observer()
@@ -252,9 +252,9 @@ test('the activation invariants hold under any interleaving', t => {
   )
 })
 
-test('with an instant disk, applied implies that every required acknowledgement was resolved', t => {
+test('with an instant disk, applied implies that every required acknowledgement was resolved', async t => {
   let seen = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(conversation, { minLength: 40, maxLength: 120 }), commands => {
       const observer = new Observer()
       while (observer.driver.held.length > 0) observer.driver.release()
@@ -274,8 +274,8 @@ test('with an instant disk, applied implies that every required acknowledgement 
   t.true(seen > 25, 'too few cases exercised the property')
 })
 
-test('after a crash at any point the node serves what was applied, and never reuses an activation number', t => {
-  t.notThrows(() =>
+test('after a crash at any point the node serves what was applied, and never reuses an activation number', async t => {
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(fc.array(command, { minLength: 10, maxLength: 60 }), commands => {
         const observer = new Observer()
@@ -303,8 +303,8 @@ test('after a crash at any point the node serves what was applied, and never reu
   )
 })
 
-test('once faults stop and central is reachable, the node runs the committed revision or reports why not', t => {
-  t.notThrows(() =>
+test('once faults stop and central is reachable, the node runs the committed revision or reports why not', async t => {
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(fc.array(command, { maxLength: 60 }), commands => {
         const observer = new Observer()

@@ -1,6 +1,6 @@
 import { env } from 'node:process'
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Digest, digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import { compareGenerations } from '../store/group-record.ts'
 import type { DesiredState } from '../../actors/domain/desired-state.ts'
@@ -230,9 +230,9 @@ function run(steps: readonly Step[]): number {
   }
 }
 
-test('no sequence of peer offers makes a node regress or run a revision that central never signed', t => {
+test('no sequence of peer offers makes a node regress or run a revision that central never signed', async t => {
   let taken = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), steps => {
       taken += run(steps)
     }),

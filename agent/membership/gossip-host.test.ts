@@ -46,8 +46,8 @@ const some = fc
   .shuffledSubarray(KEYS, { minLength: 1, maxLength: KEYS_MAX })
   .map(([first, ...rest]) => [first ?? KEYS[0], ...rest] as [Uint8Array, ...Uint8Array[]])
 
-test('the keyring ends up with exactly the given keys, and the first is primary', t => {
-  fc.assert(
+test('the keyring ends up with exactly the given keys, and the first is primary', async t => {
+  await fc.assert(
     fc.property(some, some, (held, named) => {
       const keyring = createKeyring(held)
       syncKeyring(keyring, named)

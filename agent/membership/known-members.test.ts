@@ -7,8 +7,8 @@ import { MEMBERS_KEPT_MAX, membersToKeep, selectSeeds } from './known-members.ts
 const address = fc.integer({ min: 1, max: 80 }).map(n => `10.0.0.${n}:7602`)
 const addresses = fc.uniqueArray(address, { maxLength: 80 })
 
-test('stored members are known and bounded, and a live one is never dropped for a dead one', t => {
-  fc.assert(
+test('stored members are known and bounded, and a live one is never dropped for a dead one', async t => {
+  await fc.assert(
     fc.property(addresses, addresses, fc.string(), (former, living, seed) => {
       const kept = membersToKeep(former.slice(0, MEMBERS_KEPT_MAX), living, new SeededRandom(seed))
       t.true(kept.length <= MEMBERS_KEPT_MAX)
@@ -20,8 +20,8 @@ test('stored members are known and bounded, and a live one is never dropped for 
   )
 })
 
-test('live members stay stored, so a stable cluster causes no writes', t => {
-  fc.assert(
+test('live members stay stored, so a stable cluster causes no writes', async t => {
+  await fc.assert(
     fc.property(addresses, fc.string(), (living, seed) => {
       const random = new SeededRandom(seed)
       const kept = membersToKeep([], living, random)

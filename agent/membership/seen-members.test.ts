@@ -21,8 +21,8 @@ test('each live node of a group has a distinct rank', t => {
 const keys = fc.array(fc.uint8Array({ minLength: 32, maxLength: 32 }), { maxLength: 12 })
 const named = (list: readonly Uint8Array[]) => list.map((key, index) => ({ group: `g${index}`, key }))
 
-test('a member matches the key of each of its groups, in any order', t => {
-  fc.assert(
+test('a member matches the key of each of its groups, in any order', async t => {
+  await fc.assert(
     fc.property(keys, list => {
       const tags = groupTagsOf(named(list))
       t.is(tags.length, 32)

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import { silentLogger } from '../../runtime/lib/ports/logger.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
@@ -41,14 +41,14 @@ test('a request decrypts only with its group key, and never if it was altered', 
   t.like(openRequest(question.payload, [groupKey]), { group: 'web', question: question.question })
   t.is(openRequest(question.payload, [{ ...groupKey, key: random.bytes(32) }]), undefined)
   const service = serviceOf()
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(question.payload.length * 8 - 1), bit => {
       const altered = Uint8Array.from(question.payload)
       altered[bit >> 3] = (altered[bit >> 3] ?? 0) ^ (1 << (bit & 7))
       return openRequest(altered, [groupKey]) === undefined
     }),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), bytes => openRequest(bytes, [groupKey]) === undefined),
   )
   for await (const _ of service.answer(random.bytes(90))) t.fail('a malformed request got a response')

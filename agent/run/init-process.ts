@@ -23,21 +23,18 @@ wait $program; late=$?
 test $late = 127 || code=$late
 exit $code`
 
-type Execve = (file: string, args: readonly string[], environment: NodeJS.ProcessEnv) => void
-
 /**
  * Replaces this process with a shell that acts as init and restarts `konor run`. In a container `konor run` is often
- * PID 1, and Node reaps only its own children, so orphans would remain as zombies. Returns if this is not PID 1, on
- * Node before 22.15, or without a shell.
+ * PID 1, and Node reaps only its own children, so orphans would remain as zombies. Returns if this is not PID 1, or
+ * without a shell.
  */
 export function reexecUnderInit(): void {
-  const { execve } = process as { readonly execve?: Execve }
   if (process.ppid === 1 && UNDER_INIT in process.env) return restoreVariables()
-  if (process.pid !== 1 || execve === undefined || !hasShell()) return
+  if (process.pid !== 1 || !hasShell()) return
   // The single executable has no script path. Node puts the invoked name in that position.
   const isSingleFile = (process.getBuiltinModule('node:sea') as { isSea(): boolean }).isSea()
   const again = [process.execPath, ...process.execArgv, ...process.argv.slice(isSingleFile ? 2 : 1)]
-  execve(SHELL, ['sh', '-c', INIT_SCRIPT, 'konor run', ...again], process.env)
+  process.execve?.(SHELL, ['sh', '-c', INIT_SCRIPT, 'konor run', ...again], process.env)
 }
 
 /** A shell drops names such as `discovery.type`, and adds its own. Arguments would show the values to `ps`. */

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import type { Change, Snapshot } from './snapshot.ts'
@@ -123,7 +123,7 @@ class Program {
 
 test('at any rate of change, a listener sees a gapless sequence and the agent receives its outcomes', async t => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { maxLength: 40 }), async steps => {
+    fc.property(fc.array(step, { maxLength: 40 }), async steps => {
       const program = new Program()
       for (const one of steps) await program.take(one)
       await program.calm()

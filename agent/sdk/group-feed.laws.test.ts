@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Machine } from '../../simulations/world/machine.ts'
 import { Program } from '../../simulations/world/program.ts'
 import { World } from '../../simulations/world/world.ts'
@@ -123,7 +123,7 @@ class Node {
 
 test('however connections break, each process sees changes in order and converges on the served state', async t => {
   await fc.assert(
-    fc.asyncProperty(fc.integer(), fc.array(step, { maxLength: 25 }), async (seed, steps) => {
+    fc.property(fc.integer(), fc.array(step, { maxLength: 25 }), async (seed, steps) => {
       const node = new Node(seed)
       await node.begin()
       for (const one of steps) await node.take(one)

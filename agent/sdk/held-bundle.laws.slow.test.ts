@@ -1,6 +1,6 @@
 import { inspect, isDeepStrictEqual } from 'node:util'
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
 import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
@@ -32,9 +32,9 @@ function changesBetween(previous: HeldBundle, next: HeldBundle): string {
   return JSON.stringify(changeBetween(snapshotOf(previous), snapshotOf(next)).changes)
 }
 
-test('any sequence of deltas gives the same bytes, values and changes as the full bundles', t => {
+test('any sequence of deltas gives the same bytes, values and changes as the full bundles', async t => {
   let deltas = 0
-  fc.assert(
+  await fc.assert(
     fc.property(revisions, fc.nat(12), (all, readAt) => {
       const contents = new StateContents()
       contents.useDeltas('g', undefined)

@@ -1,6 +1,6 @@
-import { channel, hasSubscribers } from 'node:diagnostics_channel'
+import { hasSubscribers } from 'node:diagnostics_channel'
 import { EventEmitter, once } from 'node:events'
-import { connect as connectHttp2, constants, createServer } from 'node:http2'
+import { connect as connectHttp2, constants, createServer, type ServerHttp2Stream } from 'node:http2'
 import type { AddressInfo } from 'node:net'
 import test, { type ExecutionContext } from 'ava'
 import express from 'express'
@@ -73,16 +73,12 @@ test.serial('HTTP/2 requests count where Node.js publishes them', async t => {
     await once(session.request({ ':path': path }).resume(), 'close')
   session.close()
   await app.close()
-  t.deepEqual(
-    await ask(),
-    process.version.startsWith('v20.') ? [] : [{ revision: 1, total: 2, failed: 1, refused: 1 }],
-  )
+  t.deepEqual(await ask(), [{ revision: 1, total: 2, failed: 1, refused: 1 }])
 })
 
 test.serial('a gRPC call counts once by its status, also if the program calls countRequest', async t => {
   const { ask, konor } = await startShop(t)
-  const server = createServer().on('stream', (stream, headers) => {
-    if (process.version.startsWith('v20.')) channel('http2.server.stream.start').publish({ stream, headers })
+  const server = createServer().on('stream', (stream: ServerHttp2Stream, headers) => {
     const [, place, code] = String(headers[':path']).split('/')
     stream.resume().on('close', () => server.emit('ended'))
     if (place === 'header') return stream.respond({ 'grpc-status': code }, { endStream: true })

@@ -11,7 +11,7 @@ import { grpcRoute, matchedRoute, mountedRoute, pathRoute } from './route-names.
 /** The HTTP/2 error code with which a client leaves a stream. */
 const CANCEL = 8
 
-/** Counts the requests of every HTTP server in this thread. Node.js 20 publishes no HTTP/2 streams. */
+/** Counts the requests of every HTTP server in this thread. */
 export function countHttpRequests(
   counter: RequestCounter,
   ignoredPaths: RegExp,

@@ -32,7 +32,7 @@ test('reporting to an older or unreachable agent does not affect the process', a
   const server = createServer(socket => {
     const reader = new FrameReader()
     socket.on('error', () => undefined)
-    socket.on('data', chunk => {
+    socket.on('data', (chunk: Buffer) => {
       reader.push(chunk)
       for (let body = reader.next(); body !== undefined; body = reader.next()) {
         const { id = 0, op } = decodeCbor(body) as Readonly<Record<string, string | number>>

@@ -4,8 +4,8 @@ import { FRAME_BODY_MAX_BYTES, FRAME_HEADER_BYTES, FrameReader, frameOf } from '
 
 const body = fc.uint8Array({ minLength: 1, maxLength: 300 })
 
-test('bodies round-trip however the stream is split', t => {
-  fc.assert(
+test('bodies round-trip however the stream is split', async t => {
+  await fc.assert(
     fc.property(fc.array(body), fc.array(fc.nat(200)), (bodies, cuts) => {
       const stream = Buffer.concat(bodies.map(frameOf))
       const reader = new FrameReader()

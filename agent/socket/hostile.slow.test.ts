@@ -55,7 +55,7 @@ const anything = fc.letrec<{ value: CborValue }>(tie => ({
   ),
 })).value
 
-test('a request with any field of any type is parsed or rejected with a code', t => {
+test('a request with any field of any type is parsed or rejected with a code', async t => {
   const spoiled = fc
     .constantFrom(...VALID)
     .chain(valid =>
@@ -63,7 +63,7 @@ test('a request with any field of any type is parsed or rejected with a code', t
         .tuple(fc.constantFrom(...Object.keys(valid)), anything)
         .map(([field, value]) => ({ ...valid, [field]: value })),
     )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(spoiled, anything), message => {
       try {
         t.truthy(parseRequest(encodeCanonical(message)).op)
@@ -88,22 +88,18 @@ test('arbitrary bytes before or after hello affect only their own connection', a
     }),
   )
   await fc.assert(
-    fc.asyncProperty(
-      fc.boolean(),
-      fc.array(noise, { minLength: 1, maxLength: 5 }),
-      async (greets, pieces) => {
-        const client = await RawClient.open(served.path)
-        if (greets) client.send(HELLO)
-        for (const piece of pieces) client.socket.write(piece)
-        client.socket.end()
-        // Errors have codes, and valid requests get maps with `ok`. The connection closes either way.
-        await client.ended()
-        for (const frame of client.received) {
-          if (frame['ok'] === false) t.regex(String((frame['error'] as Fields)['code']), /^KONOR_/)
-        }
-        t.true(await answers())
-      },
-    ),
+    fc.property(fc.boolean(), fc.array(noise, { minLength: 1, maxLength: 5 }), async (greets, pieces) => {
+      const client = await RawClient.open(served.path)
+      if (greets) client.send(HELLO)
+      for (const piece of pieces) client.socket.write(piece)
+      client.socket.end()
+      // Errors have codes, and valid requests get maps with `ok`. The connection closes either way.
+      await client.ended()
+      for (const frame of client.received) {
+        if (frame['ok'] === false) t.regex(String((frame['error'] as Fields)['code']), /^KONOR_/)
+      }
+      t.true(await answers())
+    }),
     { numRuns: 150, seed: 1 },
   )
   t.is(served.server.bufferedBytes(), 0)

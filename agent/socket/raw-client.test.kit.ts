@@ -27,7 +27,7 @@ export class RawClient {
 
   constructor(socket: Socket) {
     this.socket = socket
-    socket.on('data', chunk => {
+    socket.on('data', (chunk: Buffer) => {
       this.#reader.push(chunk)
       for (let body = this.#reader.next(); body !== undefined; body = this.#reader.next()) {
         this.received.push(decodeCbor(body) as Fields)

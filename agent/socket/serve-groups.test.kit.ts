@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { ExecutionContext } from 'ava'
+import type { TeardownContext } from '../../simulations/kit/teardown-context.test.kit.ts'
 import type { CountedRequests } from '../../actors/domain/request-counts.ts'
 import { noFaults } from '../../runtime/lib/ports/fault-points.ts'
 import { silentLogger } from '../../runtime/lib/ports/logger.ts'
@@ -20,7 +20,7 @@ export interface ServedGroups {
 }
 
 /** Returns a socket path in a temporary folder that is removed after the test. */
-export async function socketPath(t: Pick<ExecutionContext, 'teardown'>): Promise<string> {
+export async function socketPath(t: TeardownContext): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'konor-socket-'))
   t.teardown(() => rm(folder, { recursive: true, force: true }))
   return join(folder, 'agent.sock')
@@ -28,7 +28,7 @@ export async function socketPath(t: Pick<ExecutionContext, 'teardown'>): Promise
 
 /** Starts a real server on a real socket, backed by in-memory groups. */
 export async function serveGroups(
-  t: Pick<ExecutionContext, 'teardown'>,
+  t: TeardownContext,
   options: Partial<SocketServerOptions> = {},
 ): Promise<ServedGroups> {
   const path = options.path ?? (await socketPath(t))
@@ -50,7 +50,7 @@ export async function serveGroups(
 }
 
 /** Serves one revision of the group `g`, and polls its request counts. */
-export async function serveCounting(t: Pick<ExecutionContext, 'teardown'>) {
+export async function serveCounting(t: TeardownContext) {
   const served = await serveGroups(t)
   served.groups.activate('g', { a: 1 })
   return { ...served, ...countsPoller(served.groups) }

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Digest, digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
 import type { Disk } from '../../runtime/lib/ports/disk.ts'
@@ -94,7 +94,7 @@ const tokenOf = (id: string): HeldToken => ({ id, group: 'web', secret: null, st
 test('every durable change survives any crash, and no unrequested change appears', async t => {
   let kept = 0
   await fc.assert(
-    fc.asyncProperty(fc.integer(), async seed => {
+    fc.property(fc.integer(), async seed => {
       const random = new SeededRandom(seed)
       const files = new Map<string, Uint8Array>()
       const durable = new Set<string>()
@@ -180,7 +180,7 @@ async function activate(store: AgentStore, active: string): Promise<void> {
 
 test('bundles that are stored as deltas survive failed writes and a power loss at any moment', async t => {
   let replayed = 0
-  const law = fc.asyncProperty(fc.integer(), async seed => {
+  const law = fc.property(fc.integer(), async seed => {
     const random = new SeededRandom(seed)
     const files = new Map<string, Uint8Array>()
     // Values repeat, as they do in rollbacks. Long ones fill the room for deltas.

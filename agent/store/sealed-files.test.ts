@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import type { Disk } from '../../runtime/lib/ports/disk.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
@@ -60,8 +60,8 @@ const random: Random = {
   fraction: () => 0.5,
 }
 
-test('sealed bytes decrypt only with their key and associated data', t => {
-  fc.assert(
+test('sealed bytes decrypt only with their key and associated data', async t => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 2000 }), bytes => {
       const sealed = seal(key, 'abc', bytes, random)
       t.is(sealed.length, bytes.length + SEAL_OVERHEAD_BYTES)

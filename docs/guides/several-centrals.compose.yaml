@@ -32,7 +32,7 @@ services:
     build:
       context: ../..
       dockerfile_inline: |
-        FROM node:24-slim
+        FROM node:26-slim
         COPY konorkestra-0.9.0.tgz /konorkestra.tgz
         RUN npm install --global /konorkestra.tgz
     command: [sh, -c, 'test -e /key/cluster.key || konor cluster-key /key/cluster.key']

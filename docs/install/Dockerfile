@@ -1,6 +1,6 @@
 # An image with `konor`. Use it for central, for agents, or as a base image for `konor run`. Build it in a clone:
 #   npm pack && docker build --tag konorkestra:0.9.0 --file docs/install/Dockerfile .
-FROM node:22-slim
+FROM node:26-slim
 
 # Git sources need Git, SSH, and the public CAs for HTTPS.
 RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates git openssh-client \

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type EligibleNode, chooseNodes } from './choose-nodes.ts'
 
 const fleet = fc
@@ -21,7 +21,7 @@ const fleet = fc
     })),
   )
 
-test('each zone gets its count of live nodes, preferring those with processes, and its own controls', t => {
+test('each zone gets its count of live nodes, preferring those with processes, and its own controls', async t => {
   const law = fc.property(fleet, fc.integer({ min: 1, max: 3 }), (nodes, count) => {
     const to = { perLabel: 'zone', count }
     const { members, controls } = chooseNodes(nodes, { to, control: to, salt: 's', members: [] })
@@ -39,7 +39,7 @@ test('each zone gets its count of live nodes, preferring those with processes, a
     }
     t.deepEqual(chooseNodes(nodes.toReversed(), { to, salt: 's', members }).members, members)
   })
-  fc.assert(law)
+  await fc.assert(law)
 })
 
 test('a percentage applies to each zone separately and rounds up', t => {

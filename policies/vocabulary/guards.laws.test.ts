@@ -1,22 +1,22 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { appliedOf, type Counts, NO_COUNTS } from '../../actors/domain/counts.ts'
 import type { PolicyContext } from './context.ts'
 import { requiredNodeCount, policyGuards } from './guards.ts'
 
 const countsOf = (some: Partial<Counts>): Counts => ({ ...NO_COUNTS, ...some })
 
-test('a majority is more than half of the live nodes', t => {
-  fc.assert(
+test('a majority is more than half of the live nodes', async t => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 1_000 }), nodes => {
       t.true(requiredNodeCount(countsOf({ nodes }), 'majority', 0) * 2 > nodes)
     }),
   )
 })
 
-test('a quorum is unreachable if and only if too few nodes have not rejected', t => {
+test('a quorum is unreachable if and only if too few nodes have not rejected', async t => {
   const some = fc.tuple(fc.integer({ min: 1, max: 60 }), fc.nat(60)).filter(([nodes, no]) => no <= nodes)
-  fc.assert(
+  await fc.assert(
     fc.property(some, fc.constantFrom('majority', 1, '40%'), ([nodes, rejected], quorum) => {
       const options = { quorum }
       const now = { options, counts: countsOf({ nodes, rejected }) } as unknown as PolicyContext

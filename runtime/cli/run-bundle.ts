@@ -9,11 +9,10 @@ import type * as Zlib from 'node:zlib'
 const require = createRequire(import.meta.url)
 const { closeSync, constants, fstatSync, openSync, readFileSync, statSync, writeFileSync } =
   require('node:fs') as typeof Fs
-const path = require('node:path') as Path.PlatformPath
+const path = require('node:path') as typeof Path
 const { fileURLToPath } = require('node:url') as typeof Url
 const { Script } = require('node:vm') as typeof Vm
-// Available since Node 22.2.
-const { crc32 } = require('node:zlib') as Partial<typeof Zlib>
+const { crc32 } = require('node:zlib') as typeof Zlib
 
 /** A long-running program has finished starting by this time. */
 const STARTED_AFTER_MS = 3_000
@@ -103,7 +102,7 @@ function writeCache(file: string, source: Buffer, script: Vm.Script): void {
     try {
       const code = script.createCachedData()
       const checksum = Buffer.alloc(CHECKSUM_BYTES)
-      checksum.writeUInt32BE(checksumOf(source, code) ?? 0)
+      checksum.writeUInt32BE(checksumOf(source, code))
       writeFileSync(descriptor, Buffer.concat([checksum, code]))
     } finally {
       closeSync(descriptor)
@@ -114,6 +113,6 @@ function writeCache(file: string, source: Buffer, script: Vm.Script): void {
 }
 
 /** V8 checks its version and flags, but only the length of the source, and it crashes on a corrupt cache. */
-function checksumOf(source: Buffer, code: Buffer): number | undefined {
-  return crc32?.(code, crc32(source))
+function checksumOf(source: Buffer, code: Buffer): number {
+  return crc32(code, crc32(source))
 }

@@ -3,7 +3,6 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import test, { type ExecutionContext } from 'ava'
-import { INIT_SCRIPT } from '../../agent/run/init-process.ts'
 import { MARK, startTimeOf } from '../../agent/run/process-tree.ts'
 import { exitCodeOf } from '../../agent/run/running-command.ts'
 import { serveGroups } from '../../agent/socket/serve-groups.test.kit.ts'
@@ -37,11 +36,6 @@ const PLACES = {
     '/dev/null',
   ],
   'PID 1': (line: readonly string[]) => [...NEW_PIDS, ...line],
-  // Node.js 22 and later replace themselves by this shell.
-  'PID 1 with the init shell': (line: readonly string[]) =>
-    line[1] === KONOR_MAIN
-      ? [...NEW_PIDS, 'sh', '-c', INIT_SCRIPT, 'konor run', ...line]
-      : [...NEW_PIDS, ...line],
 }
 type Place = keyof typeof PLACES
 const EVERYWHERE = Object.keys(PLACES) as Place[]
@@ -81,12 +75,12 @@ const CASES: Record<string, Case> = {
   },
   'its variables': {
     program: `console.log(JSON.stringify(Object.entries(process.env).filter(([name]) => name !== '${MARK}').sort()))`,
-    places: ['a service', 'PID 1', 'PID 1 with the init shell'],
+    places: ['a service', 'PID 1'],
     expected: /"discovery\.type","single"/,
   },
   'its input': {
     program: "console.log('ready'); console.log(fs.readFileSync(0, 'utf8'))",
-    places: ['a service', 'PID 1', 'PID 1 with the init shell'],
+    places: ['a service', 'PID 1'],
     act: ({ child }) => (child.write('one\ntwo'), child.endInput()),
     expected: /^0 ready\none\ntwo/,
   },
@@ -101,7 +95,7 @@ const CASES: Record<string, Case> = {
   },
   'the signals that add and remove workers': {
     program: onSignals(['SIGTTIN', 'SIGTTOU'], 'SIGALRM'),
-    places: ['a service', 'PID 1 with the init shell'],
+    places: ['a service', 'PID 1'],
     async act({ child, signal }) {
       for (const name of ['SIGTTIN', 'SIGTTOU', 'SIGALRM'] as const)
         await (signal(name), child.waitForOutput(new RegExp(name)))

@@ -43,8 +43,8 @@ function assertAgree(value: CborValue): void {
   deepStrictEqual(JSON.stringify(fast), JSON.stringify(strict))
 }
 
-test('both decoders agree on any value', t => {
-  t.notThrows(() => fc.assert(fc.property(anyValue, assertAgree), { numRuns: RUNS }))
+test('both decoders agree on any value', async t => {
+  await t.notThrowsAsync(fc.assert(fc.property(anyValue, assertAgree), { numRuns: RUNS }))
 })
 
 test('both decoders agree on special keys, texts and numbers at any depth', t => {

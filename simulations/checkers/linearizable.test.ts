@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { findNonLinearizable, type Operation, type RegisterValue } from './linearizable.ts'
 
 const isLinearizable = (operations: readonly Operation[]) => findNonLinearizable(operations) === undefined
@@ -61,12 +61,12 @@ test('returns the impossible operation, even at the end of a long history', t =>
   t.is(findNonLinearizable([early, write(5, 20, 'a')]), undefined)
 })
 
-test('accepts any history of a real register, whatever the call latencies', t => {
+test('accepts any history of a real register, whatever the call latencies', async t => {
   const steps = fc.array(
     fc.record({ kind: fc.constantFrom('read', 'write', 'swap'), value: fc.nat(3), lag: fc.nat(3) }),
     { maxLength: 12 },
   )
-  t.notThrows(() =>
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(steps, calls => {
         let held: RegisterValue = null

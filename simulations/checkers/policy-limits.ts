@@ -1,4 +1,3 @@
-import { groupBy } from '../../runtime/lib/collections/group-by.ts'
 import { PROMPT_MS, timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
 import {
@@ -71,7 +70,7 @@ function allowedNodeCount(history: RolloutHistory, step: Step | undefined): numb
   ])
   const pools =
     'perLabel' in reach
-      ? [...groupBy(nodes, labels => labels[reach.perLabel] ?? '').values()]
+      ? [...Map.groupBy(nodes, labels => labels[reach.perLabel] ?? '').values()]
       : [nodes.filter(labels => 'where' in reach && hasLabels({ labels }, reach.where))]
   const count = ('count' in reach && reach.count) || '100%'
   return pools.reduce((sum, { length }) => sum + nodesIn(count, length), before + witness)

@@ -1,5 +1,4 @@
 import type { Snapshot } from '../../agent/sdk/snapshot.ts'
-import { groupBy } from '../../runtime/lib/collections/group-by.ts'
 import type { ProgramLifetime } from '../world/program.ts'
 import type { Evidence } from './evidence.ts'
 
@@ -17,8 +16,8 @@ export interface ProcessRun extends Period {
 
 /** Returns what each process ran, from the processes' own observations. Each process's runs are in time order. */
 export function processRuns({ observations, programs, endMs }: Evidence): ProcessRun[] {
-  const lifetimes = groupBy(programs, ({ name }) => name)
-  return [...groupBy(observations, ({ node, process }) => `${node}/${process}`)].flatMap(([name, own]) =>
+  const lifetimes = Map.groupBy(programs, ({ name }) => name)
+  return [...Map.groupBy(observations, ({ node, process }) => `${node}/${process}`)].flatMap(([name, own]) =>
     own.flatMap(({ node, snapshot, atMs: fromMs }, index) => {
       const lifetime = lifetimes.get(name)?.findLast(one => one.fromMs <= fromMs)
       if (lifetime === undefined) return []

@@ -72,31 +72,29 @@ export function advancesAfter(
   const isRestored = history.jobs.some(
     ({ seq, operation }) => seq > stopper.seq && operation?.kind === 'undo-config',
   )
-  return (
-    history
-      .ofType('rollout.started', 'rollout.wave', 'rollout.handed-over', 'group.committed')
-      .filter(({ seq, job }) => seq > stopper.seq && (seq < untilSeq || (job === write.id && !isRestored)))
-      // A user who rolls back to a revision asks for its values. That commit names the job that it ends.
-      .filter(({ seq, data }) => seq < untilSeq || data['kind'] !== 'rollback')
-      .flatMap(event => {
-        const { type, group, revision, atMs } = event
-        // A group that has committed the value keeps it until the later job arrives.
-        const before = history.commitBefore(group, stopper.seq + 1)
-        // A rollout that the write started before it was stopped has its values, even if no process saw them.
-        const isOld = history
-          .eventsOf(write, 'rollout.started')
-          .some(one => one.group === group && one.revision === revision && one.seq < stopper.seq)
-        const key = keys.find(one =>
-          isOld
-            ? history.has(event, write, one) !== false && history.has(before, write, one) !== true
-            : history.has(event, write, one) === true && history.has(before, write, one) === false,
-        )
-        if (key === undefined) return []
-        return [
-          `${key}=${write.value} went further after ${nameOf(stopper)} stopped it: ${type} of ${group}@${revision} ${timeOf(atMs)}`,
-        ]
-      })
-  )
+  return history
+    .ofType('rollout.started', 'rollout.wave', 'rollout.handed-over', 'group.committed')
+    .filter(({ seq, job }) => seq > stopper.seq && (seq < untilSeq || (job === write.id && !isRestored)))
+    // A user who rolls back to a revision asks for its values. That commit names the job that it ends.
+    .filter(({ seq, data }) => seq < untilSeq || data['kind'] !== 'rollback')
+    .flatMap(event => {
+      const { type, group, revision, atMs } = event
+      // A group that has committed the value keeps it until the later job arrives.
+      const before = history.commitBefore(group, stopper.seq + 1)
+      // A rollout that the write started before it was stopped has its values, even if no process saw them.
+      const isOld = history
+        .eventsOf(write, 'rollout.started')
+        .some(one => one.group === group && one.revision === revision && one.seq < stopper.seq)
+      const key = keys.find(one =>
+        isOld
+          ? history.has(event, write, one) !== false && history.has(before, write, one) !== true
+          : history.has(event, write, one) === true && history.has(before, write, one) === false,
+      )
+      if (key === undefined) return []
+      return [
+        `${key}=${write.value} went further after ${nameOf(stopper)} stopped it: ${type} of ${group}@${revision} ${timeOf(atMs)}`,
+      ]
+    })
 }
 
 /** Returns whether a write had a group left to reach, and nothing but the later write stopped it. */

@@ -1,4 +1,3 @@
-import { groupBy } from '../../runtime/lib/collections/group-by.ts'
 import { policyChain } from '../cluster/topology.ts'
 import { type JournalEvent, nameOf, PROMPT_MS, timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
@@ -94,7 +93,7 @@ function ignoredCrashes(history: SoakHistory, downstream: DownstreamRollout, com
       history.isConnected(node, commit.group, commit.atMs, start.atMs),
   )
   const failed = [
-    ...groupBy([...new Set(crashes.map(({ lifetime }) => lifetime))], ({ name }) => name),
+    ...Map.groupBy([...new Set(crashes.map(({ lifetime }) => lifetime))], ({ name }) => name),
   ].filter(([, { length }]) => length > allowed)
   const nodes = topology.nodes.filter(({ groups }) => groups.includes(commit.group))
   const { size } = new Set(failed.map(([, [first]]) => first?.machine))

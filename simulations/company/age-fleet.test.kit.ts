@@ -2,7 +2,6 @@
 import { kindOf } from '../../actors/domain/address.ts'
 import type { KernelState } from '../../runtime/core/kernel/kernel-state.ts'
 import { encodeState } from '../../runtime/core/kernel/state-codec.ts'
-import { groupBy } from '../../runtime/lib/collections/group-by.ts'
 import { harmfulValue } from '../cluster/behaviour.ts'
 import { Cluster } from '../cluster/cluster.ts'
 import { adminCaller } from '../cluster/simulated-central.ts'
@@ -70,10 +69,9 @@ async function playPeriod(cluster: Cluster, operator: Operator, period: number):
 
 function sizesOf({ central, machines, agents, gossip }: Cluster): Sizes {
   const state = central.composed?.leader.view as KernelState
-  const actors = [...groupBy([...state.actors()], ({ address }) => kindOf(address))].map(([kind, all]) => [
-    `bytes of central's ${kind} actors`,
-    JSON.stringify(all).length,
-  ])
+  const actors = [...Map.groupBy([...state.actors()], ({ address }) => kindOf(address))].map(
+    ([kind, all]) => [`bytes of central's ${kind} actors`, JSON.stringify(all).length],
+  )
   const members = gossip.lifetimes.filter(({ program }) => program.toMs === undefined)
   return {
     "bytes of central's state": encodeState(state).length,

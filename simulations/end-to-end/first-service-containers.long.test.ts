@@ -27,18 +27,21 @@ async function buildNodeImage(home: string, agentImage: string): Promise<void> {
   const folder = join(home, 'node-image')
   mkdirSync(folder)
   cpSync(process.execPath, join(folder, 'node'))
+  const [atomic = ''] = /\/\S+\/libatomic\S+/.exec(await run(home, 'ldd', [process.execPath])) ?? []
+  cpSync(atomic, join(folder, 'libatomic.so.1'), { dereference: true })
   const { addLibraryChoice } = await import(resolve('.ci/package/choose-libraries.mjs'))
   addLibraryChoice(join(folder, 'node'))
   const lines = [
     'FROM busybox:test',
     'COPY node /opt/node/',
     `COPY --from=${agentImage} /usr/lib/konor-lib /opt/node/konor-lib`,
+    'COPY libatomic.so.1 /opt/node/konor-lib/',
     'RUN mkdir -p /usr/bin && ln -s /bin/env /usr/bin/env',
     'ENV PATH=/opt/node:/usr/bin:/bin',
   ]
   writeFileSync(join(folder, 'Dockerfile'), lines.join('\n'))
   await run(home, 'docker', ['load', '--input', busyboxImage(home, 'busybox:test')])
-  await run(folder, 'docker', ['build', '--tag', 'node:22-alpine', '.'])
+  await run(folder, 'docker', ['build', '--tag', 'node:26-alpine', '.'])
 }
 
 withEngine('a harmful value stays in staging, in containers without glibc', async t => {

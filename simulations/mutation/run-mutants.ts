@@ -1,4 +1,3 @@
-import { groupBy } from '../../runtime/lib/collections/group-by.ts'
 import type { Step } from './mutant-process.ts'
 import { instrumented, mutated } from './operators.ts'
 import { type StepResult, type Runner, withRunners } from './runner.ts'
@@ -45,7 +44,7 @@ export async function runBaseline(
       own.map(({ id, expression }) => ({ ...expression, call: `globalThis.reachedSites.add('${id}')` })),
     ),
   )
-  const shares = groupBy(seeds, seed => seed % jobs)
+  const shares = Map.groupBy(seeds, seed => seed % jobs)
   const steps: Step[] = []
   await withRunners([...shares.values()], jobs, async (share, runner) => {
     const load = await runner.load(sources)
@@ -94,7 +93,7 @@ function sourcesOf(
   change: (text: string, own: readonly MutationSite[]) => string,
 ): Record<string, string> {
   return Object.fromEntries(
-    [...groupBy(sites, ({ file }) => file)].map(([file, own]) => [
+    [...Map.groupBy(sites, ({ file }) => file)].map(([file, own]) => [
       compiledUrl(file).href,
       change(compiledText(file), own),
     ]),

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import test from 'ava'
 import { blankOut } from './blank-out.ts'
 
@@ -25,9 +25,9 @@ test('uncommented keeps import specifiers', t => {
   t.is(blankOut("import './a.ts' // from './b.ts'").uncommented.trim(), "import './a.ts'")
 })
 
-test('preserves length and line breaks for any text', t => {
+test('preserves length and line breaks for any text', async t => {
   const piece = fc.constantFrom('/', '*', '"', "'", '`', '${', '{', '}', '\\', '\n', 'a', ' ', '[', ']', '(')
-  t.notThrows(() =>
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(fc.array(piece, { maxLength: 60 }), pieces => {
         const text = pieces.join('')

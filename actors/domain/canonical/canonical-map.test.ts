@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { applyDelta } from './byte-delta.ts'
 import { keysInDelta, mapDelta, overlayMaps, sizeOfMap, subtractMaps, valueInMap } from './canonical-map.ts'
 import type { CborValue } from './cbor-value.ts'
@@ -34,8 +34,8 @@ function without(entries: Record<string, CborValue>, keys: readonly string[]) {
   return Object.fromEntries(Object.entries(entries).filter(([name]) => !keys.includes(name)))
 }
 
-test('overlay, subtraction and lookup agree with the decoded maps', t => {
-  fc.assert(
+test('overlay, subtraction and lookup agree with the decoded maps', async t => {
+  await fc.assert(
     fc.property(map, map, key, (one, other, name) => {
       const [a, b] = [encodeCanonical(one), encodeCanonical(other)]
       t.deepEqual(overlayMaps(a, b), encodeCanonical({ ...one, ...other }))
@@ -50,8 +50,8 @@ test('overlay, subtraction and lookup agree with the decoded maps', t => {
   )
 })
 
-test('any sequence of deltas gives the same bytes as the full map, and names exactly the changed keys', t => {
-  fc.assert(
+test('any sequence of deltas gives the same bytes as the full map, and names exactly the changed keys', async t => {
+  await fc.assert(
     fc.property(map, fc.array(edit), (first, edits) => {
       let [entries, received] = [first, encodeCanonical(first)]
       for (const [set, remove] of edits) {

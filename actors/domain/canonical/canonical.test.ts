@@ -50,9 +50,9 @@ function refusedAs(run: () => unknown, code: 'KONOR_CBOR_MALFORMED' | 'KONOR_CBO
   return false
 }
 
-test('values round-trip, and an independent decoder agrees', t => {
+test('values round-trip, and an independent decoder agrees', async t => {
   const oracle = new Decoder({ mapsAsObjects: false, useRecords: false, tagUint8Array: false })
-  fc.assert(
+  await fc.assert(
     fc.property(anyValue, value => {
       const bytes = encodeCanonical(value)
       t.deepEqual(decodeCanonical(bytes), value)
@@ -71,12 +71,12 @@ function fromOracle(decoded: unknown): unknown {
   return typeof decoded === 'bigint' ? Number(decoded) : decoded
 }
 
-test('keys are sorted by their encodings, regardless of insertion order', t => {
+test('keys are sorted by their encodings, regardless of insertion order', async t => {
   const entries = fc.uniqueArray(fc.tuple(fc.string({ unit: 'binary', maxLength: 300 }), fc.nat()), {
     selector: ([key]) => key,
     maxLength: 12,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(entries, pairs => {
       const bytes = encodeCanonical(Object.fromEntries(pairs))
       t.deepEqual(encodeCanonical(Object.fromEntries(pairs.toReversed())), bytes)
@@ -87,9 +87,9 @@ test('keys are sorted by their encodings, regardless of insertion order', t => {
   )
 })
 
-test('non-canonical encodings decode leniently but fail canonical decoding', t => {
-  fc.assert(
-    fc.property(anyValue, fc.infiniteStream(fc.nat(5)), (value, choices) => {
+test('non-canonical encodings decode leniently but fail canonical decoding', async t => {
+  await fc.assert(
+    fc.property(anyValue, fc.iterator(fc.nat(5)), (value, choices) => {
       const loose = encodeLoosely(value, () => choices.next().value ?? 0)
       t.deepEqual(decodeCbor(loose), value)
       const canonical = encodeCanonical(value)
@@ -150,7 +150,7 @@ function looseHead(major: number, argument: number, choice: number): Buffer {
   return head
 }
 
-test('the decoder throws only KONOR_CBOR_MALFORMED on arbitrary bytes', t => {
+test('the decoder throws only KONOR_CBOR_MALFORMED on arbitrary bytes', async t => {
   const random = fc.uint8Array({ maxLength: 200 })
   const mutated = fc.tuple(anyValue, fc.nat(), fc.nat(255)).map(([value, at, byte]) => {
     const bytes = encodeCanonical(value)
@@ -161,7 +161,7 @@ test('the decoder throws only KONOR_CBOR_MALFORMED on arbitrary bytes', t => {
     const bytes = encodeCanonical(value)
     return bytes.subarray(0, at % bytes.length)
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(random, mutated, truncated), bytes => {
       for (const decode of [decodeCbor, decodeCanonical]) {
         let value: CborValue
@@ -178,7 +178,7 @@ test('the decoder throws only KONOR_CBOR_MALFORMED on arbitrary bytes', t => {
   )
 })
 
-test('bytes are canonical if and only if they re-encode identically', t => {
+test('bytes are canonical if and only if they re-encode identically', async t => {
   // Short heads, small counts and short keys make many inputs well-formed and nearly canonical.
   const heads = '00171819 1a1b2038 41586061 62787980 818298a0 a1a2a3b8 f4f6f9fa fb3c3ec3 a9ff'
   const byte = fc.constantFrom(...Buffer.from(heads.replaceAll(' ', ''), 'hex'))
@@ -189,7 +189,7 @@ test('bytes are canonical if and only if they re-encode identically', t => {
     else bytes.writeDoubleBE(value, 1)
     return bytes
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(randomBytes, floats), bytes => {
       let isCanonical = false
       try {

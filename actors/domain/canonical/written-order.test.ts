@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CborValue } from './cbor-value.ts'
 import { decodeCanonical, decodeCbor } from './decode-cbor.ts'
 import { encodeAsWritten, encodeCanonical } from './encode-canonical.ts'
@@ -14,8 +14,8 @@ const exact = (_: string, one: unknown): unknown => {
   return typeof one === 'number' && Number.isInteger(one) && !Number.isSafeInteger(one) ? 1 : one
 }
 
-test('maps keep their key order through a round trip and re-encode to the same bytes', t => {
-  fc.assert(
+test('maps keep their key order through a round trip and re-encode to the same bytes', async t => {
+  await fc.assert(
     fc.property(fc.dictionary(fc.stringMatching(/^[a-z]{1,4}$/), value), entries => {
       const bytes = stored(entries)
       const found = read(bytes)

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { findProgram } from '../../../simulations/kit/system-program.test.kit.ts'
 import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
 import { parseDocuments } from '../kubernetes/objects.ts'
@@ -18,9 +18,9 @@ const PIECES = [
 const kubectl = findProgram('kubectl')
 const withKubectl = kubectl === undefined ? testWithout('It needs kubectl on the PATH.') : test
 
-withKubectl('Kubernetes reads every string unchanged, and Argo CD finds no marker', t => {
+withKubectl('Kubernetes reads every string unchanged, and Argo CD finds no marker', async t => {
   const text = fc.string({ unit: fc.constantFrom(...PIECES), maxLength: 5 })
-  const texts = [...TRAPS, ...fc.sample(text, { numRuns: 5_000, seed: 1 })]
+  const texts = [...TRAPS, ...(await fc.sample(text, { numRuns: 5_000, seed: 1 }))]
   const data = Object.fromEntries(texts.map((one, at) => [`k${at}`, one]))
   const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a', labels: { a: 'b' } }, data }
   const input = manifestText(object)

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { changedFields } from './compare.ts'
 import { fieldPaths, withoutFields } from './field-managers.ts'
 import { chartNamesIn, matchRenamed, withReleaseName } from './helm-names.ts'
@@ -13,7 +13,7 @@ const NAMES = { path: '/shop/db', name: 'db-1', namespace: 'shop-1' }
 const mapWith = (data: string, values = {}) =>
   manifestsOf([['a.yaml', `{ apiVersion: v1, kind: ConfigMap, data: ${data} }`]], NAMES, values)
 
-test('every path maps to a name and a namespace that are valid in Kubernetes and Helm', t => {
+test('every path maps to a name and a namespace that are valid in Kubernetes and Helm', async t => {
   const word = fc.oneof(fc.stringMatching(/^[\w.-]{1,70}$/), fc.constant('kube'))
   const fits = (words: string[]): boolean => {
     const { name, namespace } = namesOf(`/${words.join('/')}`)
@@ -21,7 +21,7 @@ test('every path maps to a name and a namespace that are valid in Kubernetes and
       /^[a-z][a-z0-9-]{1,51}[a-z0-9]$/.test(name) && /^(?!kube-)[a-z][a-z0-9-]{1,61}[a-z0-9]$/.test(namespace)
     )
   }
-  t.notThrows(() => fc.assert(fc.property(fc.array(word, { minLength: 1, maxLength: 4 }), fits)))
+  await t.notThrowsAsync(fc.assert(fc.property(fc.array(word, { minLength: 1, maxLength: 4 }), fits)))
 })
 
 test('similar paths get distinct cluster names, and sibling paths share a namespace', t => {

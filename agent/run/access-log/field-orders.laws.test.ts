@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Reading } from './log-entry.ts'
 import { LogParser } from './log-parser.ts'
 import { HELD_MS } from './writer-shapes.ts'
@@ -70,7 +70,7 @@ function readPolls(polls: readonly (readonly string[])[]): readonly Reading[] {
   return [...readings, ...parser.read([], { revision: 1, atMs: HELD_MS })]
 }
 
-test('in any field order, each request has its own status or is reported as unreadable', t => {
+test('in any field order, each request has its own status or is reported as unreadable', async t => {
   const property = fc.property(anyOrder, answers, fc.nat(30), (order, drawn, cut) => {
     // `"GET /a HTTP/1.1" 404 200` is the common format until another line differs. The first poll has such a line.
     const isLookalike = /request,(?:size|length|microseconds),/.test(order.join())
@@ -81,10 +81,10 @@ test('in any field order, each request has its own status or is reported as unre
       all,
     )
   })
-  t.notThrows(() => fc.assert(property, RUNS))
+  await t.notThrowsAsync(fc.assert(property, RUNS))
 })
 
-test('one unambiguous line makes every line readable, if the request is the first quoted field', t => {
+test('one unambiguous line makes every line readable, if the request is the first quoted field', async t => {
   const property = fc.property(
     fc.shuffledSubarray([...COMMON], { minLength: COMMON.length }),
     answers,
@@ -94,10 +94,10 @@ test('one unambiguous line makes every line readable, if the request is the firs
       return isRightOrUnread(readings, all) && readings.every(({ status }) => status !== undefined)
     },
   )
-  t.notThrows(() => fc.assert(property, RUNS))
+  await t.notThrowsAsync(fc.assert(property, RUNS))
 })
 
-test('the common format and its extensions count each line in its own poll, whatever the size', t => {
+test('the common format and its extensions count each line in its own poll, whatever the size', async t => {
   const property = fc.property(extras, answers, (names, all) => {
     const parser = new LogParser()
     const lines = logOf([...COMMON, ...names], all)
@@ -108,5 +108,5 @@ test('the common format and its extensions count each line in its own poll, what
       return readings.length === 1 && readings[0]?.status === all[at]?.status
     })
   })
-  t.notThrows(() => fc.assert(property, RUNS))
+  await t.notThrowsAsync(fc.assert(property, RUNS))
 })

@@ -1,11 +1,10 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { LINE_BYTES_MAX, LineSplitter } from './log-lines.ts'
 import { linesByShape, requestsIn as read } from './log-shapes.test.kit.ts'
 
 const RUNS = {
   seed: 1,
-  includeErrorInReport: true,
   numRuns: process.env['KONOR_TEST'] === 'full' ? 5_000 : 200,
 }
 
@@ -24,7 +23,7 @@ const answered = {
   status: fc.constantFrom(200, 204, 302, 404, 500, 503),
 }
 
-test('each shape yields an ordinary request exactly once', t => {
+test('each shape yields an ordinary request exactly once', async t => {
   const path = fc.tuple(fc.webPath(), fc.webQueryParameters()).map(([at, query]) => `/a${at}?${query}`)
   const property = fc.property(fc.record({ ...answered, path }), sent => {
     for (const [shape, lines] of Object.entries(linesByShape({ ...sent, agent: 'Mozilla/5.0 (X11)' }))) {
@@ -32,10 +31,10 @@ test('each shape yields an ordinary request exactly once', t => {
       if (found.join() !== `${sent.method} ${sent.path} ${sent.status}`) throw new Error(shape)
     }
   })
-  t.notThrows(() => fc.assert(property, RUNS))
+  await t.notThrowsAsync(fc.assert(property, RUNS))
 })
 
-test('no URL or user agent forges a status, or adds a request', t => {
+test('no URL or user agent forges a status, or adds a request', async t => {
   // A request line has no spaces or control characters in its target.
   const path = clientText.map(text => `/${text.replaceAll(' ', '%20').replaceAll('\u001b', '%1b')}`)
   const property = fc.property(fc.record({ ...answered, path, agent: clientText }), sent => {
@@ -47,10 +46,10 @@ test('no URL or user agent forges a status, or adds a request', t => {
     for (const [shape, found] of readings)
       if (found.length > 1 || found.some(({ status }) => status !== sent.status)) throw new Error(shape)
   })
-  t.notThrows(() => fc.assert(property, RUNS))
+  await t.notThrowsAsync(fc.assert(property, RUNS))
 })
 
-test('no message about a decoded path or an invalid request adds a request', t => {
+test('no message about a decoded path or an invalid request adds a request', async t => {
   const property = fc.property(clientText, text =>
     [
       `Not Found: /x ${text}`,
@@ -61,10 +60,10 @@ test('no message about a decoded path or an invalid request adds a request', t =
       `code 400, message Bad request syntax ("${text}")`,
     ].every(line => read([line]).length === 0),
   )
-  t.notThrows(() => fc.assert(property, RUNS))
+  await t.notThrowsAsync(fc.assert(property, RUNS))
 })
 
-test('lines do not depend on where chunks end, and a long one is dropped whole', t => {
+test('lines do not depend on where chunks end, and a long one is dropped whole', async t => {
   const sizes = [LINE_BYTES_MAX, LINE_BYTES_MAX + 1]
   const line = fc.constantFrom('a', 'größe', 'GET / 200', ...sizes.map(size => 'x'.repeat(size)))
   const property = fc.property(fc.array(line), fc.array(fc.nat()), (lines, cuts) => {
@@ -74,5 +73,5 @@ test('lines do not depend on where chunks end, and a long one is dropped whole',
     for (const [at, end] of ends.entries()) splitter.split(bytes.subarray(ends[at - 1], end), found)
     return found.join() === lines.filter(one => one.length <= LINE_BYTES_MAX).join()
   })
-  t.notThrows(() => fc.assert(property, RUNS))
+  await t.notThrowsAsync(fc.assert(property, RUNS))
 })

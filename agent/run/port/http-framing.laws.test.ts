@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   FramingError,
   HEAD_BYTES_MAX,
@@ -84,14 +84,14 @@ function responseIn(pieces: readonly Buffer[], method = 'GET') {
   return { length, status: reader.status, isDone: reader.isDone }
 }
 
-test('pipelined requests end where they were written, however their bytes are split', t => {
+test('pipelined requests end where they were written, however their bytes are split', async t => {
   const law = fc.property(fc.array(request, { minLength: 1, maxLength: 4 }), cuts, (sent, sizes) => {
     t.deepEqual(requestsIn(split(sent.join(''), sizes)), sent)
   })
-  fc.assert(law, RUNS)
+  await fc.assert(law, RUNS)
 })
 
-test('a response ends where it was written, also after interim responses', t => {
+test('a response ends where it was written, also after interim responses', async t => {
   const interim = fc.array(
     fc.constantFrom('HTTP/1.1 100 Continue\r\n\r\n', 'HTTP/1.1 103\r\nLink: </a>\r\n\r\n'),
   )
@@ -111,10 +111,10 @@ test('a response ends where it was written, also after interim responses', t => 
       })
     },
   )
-  fc.assert(law, RUNS)
+  await fc.assert(law, RUNS)
 })
 
-test('a damaged message has the same result, however its bytes are split', t => {
+test('a damaged message has the same result, however its bytes are split', async t => {
   const outcomeOf = (pieces: readonly Buffer[]) => {
     try {
       return requestsIn(pieces)
@@ -136,11 +136,11 @@ test('a damaged message has the same result, however its bytes are split', t => 
       t.deepEqual(responseIn(split(response, sizes)), responseIn(split(response, [Infinity])))
     },
   )
-  fc.assert(law, RUNS)
+  await fc.assert(law, RUNS)
 })
 
-test('every beginning of a request may start one, and the greetings of other protocols cannot', t => {
-  fc.assert(
+test('every beginning of a request may start one, and the greetings of other protocols cannot', async t => {
+  await fc.assert(
     fc.property(request, fc.nat(), (sent, length) => mayStartRequest(sent.slice(0, 1 + (length % 40)))),
     RUNS,
   )

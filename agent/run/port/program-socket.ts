@@ -1,4 +1,4 @@
-import { type ConnectOpts, isIPv4, Socket, type SocketConstructorOpts } from 'node:net'
+import { isIPv4, Socket, type SocketConstructorOpts } from 'node:net'
 import { networkInterfaces } from 'node:os'
 
 /** Where the program listens. */
@@ -67,7 +67,7 @@ export class ProgramSocket extends Socket {
         buffer = Buffer.allocUnsafeSlow(READ_BYTES.max)
       return onBytes(bytes)
     }
-    const options: SocketConstructorOpts & ConnectOpts = { onread: { buffer: () => buffer, callback } }
+    const options: SocketConstructorOpts = { onread: { buffer: () => buffer, callback } }
     super(options)
     this.setNoDelay()
   }

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parse as parseToml } from 'smol-toml'
 import { parse as parseYaml } from 'yaml'
 import { QUOTING_FILTERS } from './quoting-filters.ts'
@@ -32,13 +32,13 @@ const READERS: Readonly<Record<string, (one: unknown) => unknown>> = {
 }
 
 for (const [format, read] of Object.entries(READERS))
-  test(`a ${format} parser reads a quoted value back`, t => {
+  test(`a ${format} parser reads a quoted value back`, async t => {
     const law = fc.property(value, v => JSON.stringify(read(v)) === JSON.stringify({ v }))
-    t.notThrows(() => fc.assert(law, SEEDED))
+    await t.notThrowsAsync(fc.assert(law, SEEDED))
   })
 
-test('a URL parser reads an encoded password back', t => {
-  for (const password of fc.sample(text, SEEDED).map(word => word.replaceAll('\0', ''))) {
+test('a URL parser reads an encoded password back', async t => {
+  for (const password of (await fc.sample(text, SEEDED)).map(word => word.replaceAll('\0', ''))) {
     const parsed = new URL(`postgres://app:${url(password)}@db/shop?password=${url(password)}`)
     t.deepEqual(
       [decodeURIComponent(parsed.password), parsed.searchParams.get('password')],
@@ -47,8 +47,8 @@ test('a URL parser reads an encoded password back', t => {
   }
 })
 
-test('a shell reads a quoted value as one word', t => {
-  const words = fc.sample(text, SEEDED).map(word => word.replaceAll('\0', ''))
+test('a shell reads a quoted value as one word', async t => {
+  const words = (await fc.sample(text, SEEDED)).map(word => word.replaceAll('\0', ''))
   const input = `printf '%s\\0' ${words.map(shell).join(' ')}`
   t.deepEqual(execFileSync('/bin/sh', { input, encoding: 'utf8' }).split('\0').slice(0, -1), words)
 })

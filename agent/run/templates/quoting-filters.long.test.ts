@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
 import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ChildProgram } from '../../../simulations/kit/child-program.test.kit.ts'
 import { freePort } from '../../../simulations/kit/free-port.test.kit.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
@@ -13,7 +13,7 @@ const testWithNginx = testWith('nginx')
 const testWithPostgres = testWith('pg_createcluster')
 const testWithHaproxy = testWith('haproxy')
 const unit = fc.constantFrom(...`"'\\;#{}= \t\r\nnrt1é`.split(''))
-const TEXTS = fc.sample(fc.string({ unit, minLength: 1 }), { seed: 1, numRuns: 40 })
+const TEXTS = await fc.sample(fc.string({ unit, minLength: 1 }), { seed: 1, numRuns: 40 })
 
 testWithNginx('nginx reads a quoted value back', async (t, nginx) => {
   const [folder, port] = [tempDir(t), await freePort()]

@@ -1,4 +1,4 @@
-FROM node:22-alpine
+FROM node:26-alpine
 COPY --from=konorkestra-agent:0.9.0 /usr/bin/konor /usr/bin/
 COPY --from=konorkestra-agent:0.9.0 /usr/lib/konor-lib /usr/lib/konor-lib
 RUN mkdir /data && chown 1000:1000 /data

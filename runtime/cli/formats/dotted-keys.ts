@@ -1,5 +1,4 @@
 // Implements `--nested dots`. Every format gets the same key names, so that a later layer replaces an earlier one.
-import { groupBy } from '../../lib/collections/group-by.ts'
 import { VALUE_DEPTH_MAX } from '../../core/manifest/manifest-bounds.ts'
 import { usageError } from '../arguments.ts'
 import type { ImportedSet } from './imported-set.ts'
@@ -24,7 +23,7 @@ export function dottedValues(sets: readonly ImportedSet[]): Values {
 }
 
 function withWholeLists(entries: readonly Entry[], depth: number): readonly Entry[] {
-  const byName = groupBy(entries, ([key]) => INDEXED_KEY.exec(key)?.[1] ?? key)
+  const byName = Map.groupBy(entries, ([key]) => INDEXED_KEY.exec(key)?.[1] ?? key)
   return [...byName].flatMap(([name, members]): readonly Entry[] => {
     const list = depth > 0 ? listOf(members, depth) : undefined
     return list === undefined ? members : [[name, list]]
@@ -33,7 +32,7 @@ function withWholeLists(entries: readonly Entry[], depth: number): readonly Entr
 
 /** Returns undefined unless the indexes count from 0 without a gap. `pages[404]` is the key of a map. */
 function listOf(members: readonly Entry[], depth: number): readonly unknown[] | undefined {
-  const byIndex = groupBy(members, ([key]) => INDEXED_KEY.exec(key)?.[2] ?? '')
+  const byIndex = Map.groupBy(members, ([key]) => INDEXED_KEY.exec(key)?.[2] ?? '')
   const list: unknown[] = []
   for (let index = 0; index < byIndex.size; index++) {
     const parts = byIndex

@@ -1,4 +1,3 @@
-import { groupBy } from '../../lib/collections/group-by.ts'
 import { INDEXED_KEY } from './dotted-keys.ts'
 import { FileFindings } from './file-findings.ts'
 import type { ImportedSet } from './imported-set.ts'
@@ -10,7 +9,7 @@ export function meaningWarnings(sets: readonly ImportedSet[], isDotted: boolean)
   const remedy = isDotted
     ? 'if they form a list, number them from 0 without a gap'
     : 'use --nested dots for whole lists'
-  for (const [key, same] of groupBy(entries, ([name]) => name)) {
+  for (const [key, same] of Map.groupBy(entries, ([name]) => name)) {
     if (same.length > 1)
       findings.warn(
         key,

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process'
 import { parseEnv } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
 import { parse as parseDotenv } from 'dotenv'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parse as parseYaml } from 'yaml'
 import type { Entries } from '../../../agent/run/entries-as-environment.ts'
 import { keysReadDifferently, renderEntries } from '../../../agent/run/render-entries.ts'
@@ -49,7 +49,7 @@ function fileIn(format: FileFormat): fc.Arbitrary<string> {
 /** Reads generated files and returns what `config export` writes for each. Skips files with a rejected line. */
 async function exported(format: FileFormat): Promise<readonly { values: Entries; text: string }[]> {
   const files: { values: Entries; text: string }[] = []
-  for (const file of fc.sample(fileIn(format), { numRuns: FILES, seed: 7 })) {
+  for (const file of await fc.sample(fileIn(format), { numRuns: FILES, seed: 7 })) {
     const values = (await readValues(file, format, format).catch(() => undefined)) as Entries | undefined
     if (values !== undefined) files.push({ values, text: renderEntries(values, format) })
   }

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
 import { variableName } from '../../../agent/run/entries-as-environment.ts'
-import { groupBy } from '../../lib/collections/group-by.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { type FileFormat, readValues, type Values } from './read-values.ts'
 import { isMap } from '../../../actors/domain/is-map.ts'
@@ -18,7 +17,7 @@ export async function keysLostInRoundTrip(
   if (Object.keys(values).length === 0) return []
   const nameOf = (key: string): string => (format === 'env' ? variableName(key) : key)
   // Two leaves can share a dotted name. An `.ini` file keeps the key `a.b` apart from `b` in the section `a`.
-  const found = groupBy([...leavesOf(await readValues(text, format, format), '')], ([key]) => nameOf(key))
+  const found = Map.groupBy([...leavesOf(await readValues(text, format, format), '')], ([key]) => nameOf(key))
   return [...leavesOf(values, '')].flatMap(([key, value]) =>
     found.get(nameOf(key))?.some(([, back]) => isDeepStrictEqual(back, value)) === true ? [] : [key],
   )

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { parse as parseYaml } from 'yaml'
 import { manifestText } from '../../../agent/engines/deliver/manifest-text.ts'
 import { entriesOfIniFile, renderEntries, variablesOfEnvFile } from '../../../agent/run/render-entries.ts'
@@ -69,7 +69,7 @@ const ROUND_TRIPS: Record<string, (entries: Texts) => unknown> = {
 
 for (const [name, roundTrip] of Object.entries(ROUND_TRIPS))
   test(`any text survives in ${name}`, async t => {
-    const law = fc.asyncProperty(text, text, async (A, Z) => {
+    const law = fc.property(text, text, async (A, Z) => {
       const read = (await roundTrip({ A, Z })) as Texts
       return read.A === A && read.Z === Z
     })

@@ -14,9 +14,8 @@ interface Embedded {
 }
 
 function embedded(): Embedded | undefined {
-  // Available since Node 22.3.
-  const sea = process.getBuiltinModule?.('node:sea') as unknown as Embedded | undefined
-  return sea?.isSea() === true ? sea : undefined
+  const sea = process.getBuiltinModule('node:sea') as unknown as Embedded
+  return sea.isSea() ? sea : undefined
 }
 
 export function isSingleFile(): boolean {

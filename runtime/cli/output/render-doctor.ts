@@ -2,7 +2,6 @@ import { FINDING_GROUPS_MAX } from '../../core/contract/preview-warnings.ts'
 import { FINDING_LEVELS, type FindingLevel } from '../../core/contract/protection-codes.ts'
 import type { DoctorView, FindingView } from '../../core/contract/protection-views.ts'
 import { EVIDENCE_LIMIT, evidenceText } from '../../core/contract/service-evidence.ts'
-import { groupBy } from '../../lib/collections/group-by.ts'
 import { formatNames } from '../../lib/text/format-names.ts'
 import { visibleText } from '../../lib/text/printable-text.ts'
 import { type CliIo, wrapLine } from '../cli-io.ts'
@@ -34,7 +33,7 @@ export function renderDoctor({ groups, central, skipped }: DoctorView, layout: L
   ]
   const lines = FINDING_LEVELS.flatMap(level =>
     [
-      ...groupBy(
+      ...Map.groupBy(
         all.filter(one => one.level === level),
         ({ code }) => code,
       ).values(),
@@ -59,7 +58,7 @@ export function renderDoctor({ groups, central, skipped }: DoctorView, layout: L
 }
 
 function linesOfCode(same: readonly Found[], { io, isWide, width }: Layout): readonly string[] {
-  const variants = [...groupBy(same, ({ text }) => text).values()]
+  const variants = [...Map.groupBy(same, ({ text }) => text).values()]
   const shown = isWide ? variants : variants.slice(0, VARIANTS_MAX)
   const namesOf = (some: readonly Found[]): string =>
     formatNames([...new Set(some.map(({ subject }) => subject))], isWide ? Infinity : FINDING_GROUPS_MAX)

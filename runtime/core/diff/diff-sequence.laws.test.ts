@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { diffSequence, type Edit } from './diff-sequence.ts'
 import { slideEdits } from './diff-text.ts'
 
@@ -19,8 +19,8 @@ function applied(
   return [...result, ...old.slice(at)]
 }
 
-test('applying the edits to the old lines yields the new lines', t => {
-  fc.assert(
+test('applying the edits to the old lines yields the new lines', async t => {
+  await fc.assert(
     fc.property(lines, lines, (old, updated) => {
       const edits = diffSequence(old, updated)
       t.deepEqual(applied(edits, old, updated), updated)
@@ -29,8 +29,8 @@ test('applying the edits to the old lines yields the new lines', t => {
   )
 })
 
-test('a few changed lines yield a small diff, even among repeated lines', t => {
-  fc.assert(
+test('a few changed lines yield a small diff, even among repeated lines', async t => {
+  await fc.assert(
     fc.property(lines, fc.array(fc.nat(), { minLength: 1, maxLength: 5 }), (old, places) => {
       const updated: string[] = [...old]
       for (const place of places) updated.splice(place % (updated.length + 1), 1, 'new')

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { diffText } from './diff-text.ts'
 import { diffValues } from './diff-values.ts'
 
@@ -31,8 +31,8 @@ const { value } = fc.letrec(tie => ({
   map: fc.dictionary(fc.constantFrom('a', 'b.c', 'd', '', 'name'), tie('value'), { maxKeys: 4 }),
 }))
 
-test('every difference is reported, and the before and after texts never look the same', t => {
-  fc.assert(
+test('every difference is reported, and the before and after texts never look the same', async t => {
+  await fc.assert(
     fc.property(value, value, (before, after) => {
       const { parts } = diffValues({ key: 'k', before, after }, BOUNDS)
       t.is(parts.length === 0, JSON.stringify(before) === JSON.stringify(after))
@@ -50,11 +50,11 @@ test('every difference is reported, and the before and after texts never look th
   )
 })
 
-test('applying the hunks to the old text yields the new text', t => {
+test('applying the hunks to the old text yields the new text', async t => {
   const line = fc.constantFrom<string>('', 'a {', '}', 'b', 'c', 'd')
   const words = fc.array(line, { maxLength: 60 })
   const textOf = (lines: readonly string[]): string => lines.map(one => `${one}\n`).join('')
-  fc.assert(
+  await fc.assert(
     fc.property(words, words, (old, updated) => {
       const { hunks } = diffText(textOf(old), textOf(updated), BOUNDS)
       const result = [...old]

@@ -1,4 +1,3 @@
-import { groupBy } from '../../lib/collections/group-by.ts'
 import type { DependenciesView, DependencyNode } from '../contract/platform-views.ts'
 
 /** A larger graph is unreadable, and its layout would take seconds. */
@@ -82,7 +81,7 @@ export function folderOf(box: Box): string {
 }
 
 function partitionBy(nodes: Box, keyOf: (node: DependencyNode) => unknown): readonly Box[] {
-  return [...groupBy(nodes, keyOf).values()]
+  return [...Map.groupBy(nodes, keyOf).values()]
 }
 
 function arrowsOf(

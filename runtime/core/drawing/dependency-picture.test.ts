@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { DependenciesView, DependencyNode } from '../contract/platform-views.ts'
 import { drawDependencies } from './dependency-picture.ts'
 import { ARROWS_MAX, BOXES_MAX, collapseDependencies } from './collapse-dependencies.ts'
@@ -33,7 +33,7 @@ test('thousands of siblings collapse into one box with a count per state, and na
     t.true(svg.includes(`>${text}<`), text)
 })
 
-test('collapsing keeps all deployments and edges, respects the limits and isolates the selected one', t => {
+test('collapsing keeps all deployments and edges, respects the limits and isolates the selected one', async t => {
   const orders = fc.record({
     folder: fc.nat(9),
     offer: fc.nat(3),
@@ -62,7 +62,7 @@ test('collapsing keeps all deployments and edges, respects the limits and isolat
       t.is(boxes[places.get(selected ?? '') ?? -1]?.length, 1)
     },
   )
-  fc.assert(law, { numRuns: 40 })
+  await fc.assert(law, { numRuns: 40 })
 })
 
 test("an exported SVG uses the inspector's colors", t => {

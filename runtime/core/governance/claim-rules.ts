@@ -45,12 +45,10 @@ function matchesRule(rule: ClaimRule, claims: Claims, { fits, untold }: Previous
   return Object.entries(rule).every(([name, wanted]) => {
     const claim = findClaim(claims, name)
     if (claim === undefined) return matchedBefore && (untold?.includes(name.split('.')[0] ?? '') ?? true)
-    return (
-      [claim]
-        .flat()
-        // A number in a manifest may be a string in a token.
-        .some(value => typeof value !== 'object' && value !== undefined && String(value) === String(wanted))
-    )
+    return [claim]
+      .flat()
+      // A number in a manifest may be a string in a token.
+      .some(value => typeof value !== 'object' && value !== undefined && String(value) === String(wanted))
   })
 }
 

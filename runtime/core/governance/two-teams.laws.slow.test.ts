@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { type Member, rolesOf, scriptOffer, twoTeams } from './two-teams.test.kit.ts'
 
@@ -151,7 +151,7 @@ for (const seed of SEEDS)
     )
     const before = await stateOfBank(root)
     let [request, accepted] = ['none', 0]
-    for (const [ask, { method, route, body }] of fc.sample(tuple(caller, command), {
+    for (const [ask, { method, route, body }] of await fc.sample(tuple(caller, command), {
       seed,
       numRuns: COMMANDS,
     })) {

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Address } from '../../../actors/domain/address.ts'
 import { type Instruction, spawn, send } from '../../../actors/domain/instruction.ts'
 import type { ActorIndex } from './kernel-state.ts'
@@ -30,8 +30,8 @@ const inputs = fc.array(fc.oneof({ weight: 100, arbitrary: several }, { weight: 
   maxLength: 30,
 })
 
-test('stacked drafts produce the same replies, outputs, views and bytes as committed state', t => {
-  fc.assert(
+test('stacked drafts produce the same replies, outputs, views and bytes as committed state', async t => {
+  await fc.assert(
     fc.property(inputs, fc.integer({ min: 1, max: 5 }), (all, depth) => {
       const committed = new TestKernel()
       const stacked = new TestKernel()
@@ -109,8 +109,8 @@ test('a discarded draft leaves the state unchanged', t => {
   t.deepEqual(encodeState(kernel.kernel.state), before)
 })
 
-test('the newest stopped actors stay, and so do as many of the last ones that are not minor', t => {
-  fc.assert(
+test('the newest stopped actors stay, and so do as many of the last ones that are not minor', async t => {
+  await fc.assert(
     fc.property(
       fc.array(fc.boolean(), { maxLength: 30 }),
       fc.integer({ min: 1, max: 4 }),

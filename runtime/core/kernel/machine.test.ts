@@ -250,7 +250,7 @@ const allTransitions = statechart(
   },
 )
 
-test('a cached step matches the step that XState computes', t => {
+test('a cached step matches the step that XState computes', async t => {
   const after = ['xstate.after.soon.', 'xstate.after.late.'].flatMap(timer =>
     ['home', 'town.shop', 'abroad.short.bus'].map(state => `${timer}thing@1.${state}`),
   )
@@ -259,7 +259,7 @@ test('a cached step matches the step that XState computes', t => {
   const long = createMachineOf(allTransitions, { shortcuts: false })
   const plain = ({ snapshot, ...step }: ActorStep) => ({ ...step, stored: toStoredSnapshot(snapshot) })
   const journey = fc.array(fc.constantFrom(...events, 'END'), { maxLength: 30 })
-  fc.assert(
+  await fc.assert(
     fc.property(journey, fc.boolean(), (types, isStored) => {
       let one = short.start(null, at, self)
       let other = long.start(null, at, self)

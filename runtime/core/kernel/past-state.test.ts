@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Address } from '../../../actors/domain/address.ts'
 import type { ActorRecord } from './actor-record.ts'
 import { Draft } from './draft.ts'
@@ -31,8 +31,8 @@ const action = fc.oneof(
 )
 const steps = fc.array(fc.tuple(action, fc.constantFrom(...ADDRESSES)), { maxLength: 60, size: 'max' })
 
-test('a snapshot keeps its answers, whatever is committed after it', t => {
-  fc.assert(
+test('a snapshot keeps its answers, whatever is committed after it', async t => {
+  await fc.assert(
     fc.property(steps, all => {
       const state = new KernelState()
       let draft = new Draft(state)

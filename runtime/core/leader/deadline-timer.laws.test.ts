@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Address } from '../../../actors/domain/address.ts'
 import type { ActorRecord } from '../kernel/actor-record.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
@@ -16,9 +16,9 @@ const step = fc.record({
   passMs: fc.integer({ min: 0, max: 2_000 }),
 })
 
-test('every deadline fires when due and never early, despite moves, cancellations and failed writes', t => {
+test('every deadline fires when due and never early, despite moves, cancellations and failed writes', async t => {
   let fired = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), steps => {
       const clock = new VirtualClock()
       const time = new JournalClock(clock, 0)

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Address, kindOf } from '../../../actors/domain/address.ts'
 import type { JournalRecord } from '../../journal/journal.ts'
 import { type ActorRecord, isDone } from '../kernel/actor-record.ts'
@@ -22,13 +22,13 @@ const machines = createStatechartRegistry(REGISTRY.statecharts, { shortcuts: fal
 test('effects stay queued until their result, stopped actors never change, and timers fire once', async t => {
   await t.notThrowsAsync(
     fc.assert(
-      fc.asyncProperty(scenario, async batches => {
+      fc.property(scenario, async batches => {
         const core = await TestCore.start()
         await new ScenarioRunner(core).run([...PRELUDE, ...batches])
         await core.stop()
         await holds(core)
       }),
-      { ...RUN_OPTIONS, includeErrorInReport: true },
+      { ...RUN_OPTIONS },
     ),
   )
 })

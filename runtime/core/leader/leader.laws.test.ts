@@ -1,7 +1,7 @@
 import { derivedRing } from '../../lib/sealing/key-ring.ts'
 import { Seals } from '../../lib/sealing/seals.ts'
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { AppendRequest, JournalHead } from '../../journal/journal.ts'
 import { type MemoryDisk, MemoryJournal } from '../../journal/memory-journal.ts'
@@ -146,7 +146,7 @@ async function take(contest: Contest, one: Step): Promise<void> {
 test('under journal faults, each input is stored at most once, in order, and reported correctly', async t => {
   let written = 0
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 40 }), async steps => {
+    fc.property(fc.array(step, { minLength: 5, maxLength: 40 }), async steps => {
       const contest = new Contest()
       await contest.begin()
       for (const one of steps) await take(contest, one)

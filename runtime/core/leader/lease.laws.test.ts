@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
@@ -29,9 +29,9 @@ class StallingClock extends VirtualClock {
   }
 }
 
-test('a follower claims after the election timeout and never earlier, regardless of its own stalls', t => {
+test('a follower claims after the election timeout and never earlier, regardless of its own stalls', async t => {
   let claims = 0
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer(), fc.array(step, { maxLength: 30 }), (seed, steps) => {
       const clock = new StallingClock()
       let silentSinceMs = 0
@@ -73,10 +73,10 @@ test('a follower claims after the election timeout and never earlier, regardless
   t.is(claims, RUNS)
 })
 
-test('a follower that stalls again and again still claims', t => {
+test('a follower that stalls again and again still claims', async t => {
   let claims = 0
   const duration = fc.integer({ min: 100, max: 3 * LEASE_MS })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer(), duration, duration, (seed, stallMs, awakeMs) => {
       const clock = new StallingClock()
       let hasClaimed = false

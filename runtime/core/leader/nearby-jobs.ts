@@ -2,7 +2,6 @@
 
 import { policyRunAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
 import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
-import { groupBy } from '../../lib/collections/group-by.ts'
 import { isoTime } from '../../lib/text/iso-time.ts'
 import type { NearbyJob } from '../contract/suspects.ts'
 import { contextAt, liveContexts } from '../kernel/actor-record.ts'
@@ -34,7 +33,7 @@ export function nearbyJobs(
       }),
     )
     .sort((a, b) => b.atMs - a.atMs)
-  return [...groupBy(reached, ({ job }) => job).values()]
+  return [...Map.groupBy(reached, ({ job }) => job).values()]
     .flatMap(([newest]) => newest ?? [])
     .slice(0, NEARBY_JOBS_MAX)
     .map(({ job, group, atMs }) => ({

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { decodeInputs, decodeOutputs } from '../kernel/record-codec.ts'
 import { encodeState } from '../kernel/state-codec.ts'
 import { checkFinalState, checkRecord, invariantHistoryOf } from './check-invariants.ts'
@@ -14,7 +14,7 @@ test('replay from the start or a checkpoint matches the live state, and every in
   const seed = process.env['KONOR_SEED']
   await t.notThrowsAsync(
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         scenario,
         fc.boolean(),
         fc.double({ min: 0, max: 1, noNaN: true }),
@@ -28,7 +28,7 @@ test('replay from the start or a checkpoint matches the live state, and every in
           await replayed(core, middle)
         },
       ),
-      { numRuns: RUNS, includeErrorInReport: true, ...(seed === undefined ? {} : { seed: Number(seed) }) },
+      { numRuns: RUNS, ...(seed === undefined ? {} : { seed: Number(seed) }) },
     ),
   )
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CLUSTER, groupAddress } from '../../../actors/domain/addresses.ts'
 import { type Digest, digestOf, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Effect } from '../kernel/kernel-state.ts'
 import { noFaults } from '../../lib/ports/fault-points.ts'
@@ -142,7 +142,7 @@ const step = fc.record({
 test('each effect runs and is reported once, or is reported as failed', async t => {
   let done = 0
   await fc.assert(
-    fc.asyncProperty(fc.integer(), fc.array(step, { maxLength: 40 }), async (seed, steps) => {
+    fc.property(fc.integer(), fc.array(step, { maxLength: 40 }), async (seed, steps) => {
       const outbox = new Outbox(new SeededRandom(seed))
       for (const { do: what, ticks } of steps) {
         if (what === 'owe') outbox.owe()

@@ -1,6 +1,6 @@
 import process from 'node:process'
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isEvidentSecret, isLikelySecret, redactLine, secretKeys } from './detect-secrets.ts'
 import { sealedOf } from '../../lib/sealing/sealed-value.ts'
 
@@ -55,8 +55,8 @@ const place = fc.constantFrom<(key: string, value: unknown) => readonly [string,
   (key, value) => ['env', [{ name: key, value }]],
 )
 
-test('detects a secret name in every spelling and at any position', t => {
-  fc.assert(
+test('detects a secret name in every spelling and at any position', async t => {
+  await fc.assert(
     fc.property(
       before,
       fc.constantFrom(...NAMES),
@@ -72,7 +72,7 @@ test('detects a secret name in every spelling and at any position', t => {
   )
 })
 
-test('ignores settings about a secret, placeholders and references', t => {
+test('ignores settings about a secret, placeholders and references', async t => {
   const none = fc.oneof(
     fc.constantFrom(
       '',
@@ -92,7 +92,7 @@ test('ignores settings about a secret, placeholders and references', t => {
     word.map(name => `vault://kv/${name}`),
     word.map(name => sealedOf({ keyId: 'k'.repeat(11), bytes: Buffer.from(name.repeat(10)) })),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom(...NAMES),
       spelling,
@@ -109,7 +109,7 @@ test('ignores settings about a secret, placeholders and references', t => {
   )
 })
 
-test('detects a password in a URL, connection string or file under any key', t => {
+test('detects a password in a URL, connection string or file under any key', async t => {
   const written = fc.constantFrom<(password: string) => string>(
     password => `postgres://app:${password}@db.example/app`,
     password => `redis://:${password}@db`,
@@ -123,7 +123,7 @@ test('detects a password in a URL, connection string or file under any key', t =
     password => `spec: { entries: { db-password: ${password}, port: 1 } }`,
     password => `logins:\n  - password: ${password}\n    name: app\n`,
   )
-  fc.assert(
+  await fc.assert(
     fc.property(word, written, place, (password, write, put) => {
       const [key, entry] = put('setting', write(password))
       t.true(isLikelySecret(key, entry), JSON.stringify(entry))

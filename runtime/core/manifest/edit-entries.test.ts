@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { canonicalBytes } from './canonical-entries.ts'
 import { changedKeys, countKeys, mergedBytes, withEdit } from './edit-entries.ts'
@@ -9,8 +9,8 @@ const key = fc.constantFrom<string>('a', 'b', 'c', '1', '$a', 'order', 'a-longer
 const value = fc.constantFrom<CborValue>(1, 'text', { x: 1, y: 2 }, { y: 2, x: 1 }, [{ y: 2, x: 1 }])
 const entries = fc.array(fc.tuple(key, value)).map(pairs => Object.fromEntries(pairs))
 
-test('edited and merged entries have the bytes that encoding them whole gives', t => {
-  fc.assert(
+test('edited and merged entries have the bytes that encoding them whole gives', async t => {
+  await fc.assert(
     fc.property(entries, entries, fc.array(key), (base, set, remove) => {
       const kept = Object.fromEntries(Object.entries(base).filter(([name]) => !remove.includes(name)))
       const whole = { ...kept, ...set }
@@ -24,8 +24,8 @@ test('edited and merged entries have the bytes that encoding them whole gives', 
   )
 })
 
-test('a key has changed exactly if its value or its written order differs', t => {
-  fc.assert(
+test('a key has changed exactly if its value or its written order differs', async t => {
+  await fc.assert(
     fc.property(entries, entries, (before, after) => {
       const textAt = (all: typeof before, name: string) =>
         Object.hasOwn(all, name) && JSON.stringify(all[name])

@@ -125,10 +125,10 @@ test('parses JSON equivalently, including escaped surrogate pairs', t => {
   t.like(parsed, { path: '/a', entries })
 })
 
-test('JSON values survive the reader unchanged', t => {
-  const value = fc.jsonValue({ maxDepth: 5, noUnicodeString: false })
+test('JSON values survive the reader unchanged', async t => {
+  const value = fc.jsonValue({ maxDepth: 5, stringUnit: 'binary' })
   const canonical = value.filter(v => !holdsInexact(v) && !holdsReserved(v))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.dictionary(fc.stringMatching(/^[a-z][a-z0-9]{0,8}$/), canonical), entries => {
       const document = {
         apiVersion: 'konorkestra/v1',
@@ -327,7 +327,7 @@ test('rejects duplicate resources and empty manifests', t => {
   t.is(refusalOf(() => parseManifests([], kinds)).code, 'KONOR_MANIFEST_INVALID')
 })
 
-test('the name and path schemas agree with isName and isPath', t => {
+test('the name and path schemas agree with isName and isPath', async t => {
   const accepts = (schema: { minLength: number; maxLength: number; pattern: string }, text: string) =>
     text.length >= schema.minLength &&
     text.length <= schema.maxLength &&
@@ -335,7 +335,7 @@ test('the name and path schemas agree with isName and isPath', t => {
   const near = fc.array(fc.constantFrom('a', 'z9', '-', '.', '_', '/', 'A', ' ', '\n', 'x'.repeat(64)), {
     maxLength: 6,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(near, parts => {
       const text = parts.join('')
       t.is(accepts(nameSchema, text), isName(text), JSON.stringify(text))
@@ -345,7 +345,7 @@ test('the name and path schemas agree with isName and isPath', t => {
   )
 })
 
-test('a mutated manifest is accepted or rejected with locations, and never crashes the parser', t => {
+test('a mutated manifest is accepted or rejected with locations, and never crashes the parser', async t => {
   const mutation = fc.record({
     at: fc.nat(VALID.length),
     cut: fc.nat(20),
@@ -354,7 +354,7 @@ test('a mutated manifest is accepted or rejected with locations, and never crash
       fc.string(),
     ),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(mutation, { minLength: 1, maxLength: 4 }), mutations => {
       const text = mutations.reduce(
         (text, { at, cut, put }) => text.slice(0, at) + put + text.slice(at + cut),

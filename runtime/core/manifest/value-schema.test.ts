@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isMultiple, validatorOf } from './value-validator.ts'
 import { checkValueSchema } from './value-schema.ts'
 
@@ -20,7 +20,7 @@ test('multipleOf is exact for decimal fractions such as 0.01', t => {
   t.true(fits({ multipleOf: 0.5 }, 1e308))
 })
 
-test('n times a step is a multiple of the step, and one more in the last digit is not', t => {
+test('n times a step is a multiple of the step, and one more in the last digit is not', async t => {
   const step = fc.record({
     digits: fc.integer({ min: 2, max: 9_999 }),
     places: fc.integer({ min: 0, max: 9 }),
@@ -31,7 +31,7 @@ test('n times a step is a multiple of the step, and one more in the last digit i
     const of = written(digits)
     return isMultiple(written(digits * steps), of) && !isMultiple(written(digits * steps + 1), of)
   })
-  t.notThrows(() => fc.assert(law))
+  await t.notThrowsAsync(fc.assert(law))
 })
 
 test('validates known formats and rejects a schema with an unknown one', t => {

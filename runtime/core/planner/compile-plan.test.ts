@@ -90,8 +90,8 @@ function reversed<T>(record: Readonly<Record<string, T>>): Record<string, T> {
   return Object.fromEntries(Object.entries(record).toReversed())
 }
 
-test("the plan's bytes do not depend on input order", t => {
-  fc.assert(
+test("the plan's bytes do not depend on input order", async t => {
+  await fc.assert(
     fc.property(observedArb, documentsArb, fc.subarray(PATHS), (observed, documents, touched) => {
       const plan = compilePlan({ documents, touched, relayered: [], removed: [] }, observed, entriesOf).plan
       const shuffled = compilePlan(
@@ -114,8 +114,8 @@ test("the plan's bytes do not depend on input order", t => {
   )
 })
 
-test('a dry run produces the same plan as the accepted job', t => {
-  fc.assert(
+test('a dry run produces the same plan as the accepted job', async t => {
+  await fc.assert(
     fc.property(observedArb, documentsArb, (observed, documents) => {
       const dry = compilePlan(
         { documents, touched: [], relayered: [], removed: [] },
@@ -153,8 +153,8 @@ function documentEntries(documents: Desired['documents']): [Digest, Entries][] {
   )
 }
 
-test('a committed group advances only the pins that the job names', t => {
-  fc.assert(
+test('a committed group advances only the pins that the job names', async t => {
+  await fc.assert(
     fc.property(headsArb, groupArb, setsArb, fc.subarray(PATHS), (heads, some, declared, touched) => {
       const runs = some.committed === null ? groupOf(some.sets, [1, 2, 3, 4], true) : some
       // A rollback may restore a ConfigSet that the group no longer declares, or omit a declared one.
@@ -186,8 +186,8 @@ test('a committed group advances only the pins that the job names', t => {
   )
 })
 
-test('steps, effect keys and needed digests are consistent with the plan', t => {
-  fc.assert(
+test('steps, effect keys and needed digests are consistent with the plan', async t => {
+  await fc.assert(
     fc.property(observedArb, documentsArb, (observed, documents) => {
       const desired = { documents, touched: [], relayered: [], removed: [] }
       const needed = new Set(digestsNeeded(desired, observed))
@@ -207,8 +207,8 @@ test('steps, effect keys and needed digests are consistent with the plan', t => 
   )
 })
 
-test('reapplying a committed plan produces an empty plan', t => {
-  fc.assert(
+test('reapplying a committed plan produces an empty plan', async t => {
+  await fc.assert(
     fc.property(observedArb, documentsArb, (observed, documents) => {
       const desired = { documents, touched: [], relayered: [], removed: [] }
       const { plan } = compilePlan(desired, observed, entriesOf)

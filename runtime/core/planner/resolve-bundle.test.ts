@@ -19,8 +19,8 @@ function sorted<T>(entries: Iterable<readonly [string, T]>): (readonly [string, 
   return [...entries].sort(([a], [b]) => (a < b ? -1 : 1))
 }
 
-test("a bundle is the canonical map of each key's value in the last layer that has it", t => {
-  fc.assert(
+test("a bundle is the canonical map of each key's value in the last layer that has it", async t => {
+  await fc.assert(
     fc.property(layersArb, layers => {
       const bundle = resolveBundle('web', layers)
       const expected = new Map(layers.flatMap(({ entries }) => Object.entries(entries)))
@@ -33,8 +33,8 @@ test("a bundle is the canonical map of each key's value in the last layer that h
   )
 })
 
-test('applying a diff yields the target, and the reverse diff has the same keys', t => {
-  fc.assert(
+test('applying a diff yields the target, and the reverse diff has the same keys', async t => {
+  await fc.assert(
     fc.property(layersArb, layersArb, (before, after) => {
       const from = layerEntries(before)
       const to = layerEntries(after)

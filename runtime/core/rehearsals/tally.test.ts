@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { REHEARSAL_ENDS, type RehearsalOutcome } from './rehearsal-outcome.ts'
 import type { RehearsalIdentity } from './rehearsal-report.ts'
 import { Tally } from './tally.ts'
@@ -51,10 +51,10 @@ const anyOutcome = fc.record({
   story: fc.constant([]),
 })
 
-test('a report does not depend on the order in which outcomes arrive', t => {
+test('a report does not depend on the order in which outcomes arrive', async t => {
   const outcomes = fc.uniqueArray(anyOutcome, { selector: ({ seed }) => seed, minLength: 1 })
   const limits = { maxRollback: 0.1, maxTime: { quantile: 0.9, ms: 500 } }
-  fc.assert(
+  await fc.assert(
     fc.property(outcomes, outcomes => {
       const report = tallyOf(outcomes).report(IDENTITY, limits)
       t.deepEqual(tallyOf(outcomes.toReversed()).report(IDENTITY, limits), report)

@@ -1,4 +1,3 @@
-import { groupBy } from '../../lib/collections/group-by.ts'
 import { checkLimits, type RehearsalLimits } from './rehearsal-limits.ts'
 import {
   REHEARSAL_ENDS,
@@ -101,7 +100,7 @@ export class Tally {
 
   #reasons(): readonly ReasonCount[] {
     const uncommitted = this.#outcomes.filter(({ end }) => end !== 'committed')
-    const byReason = groupBy(uncommitted, ({ end, reason }) => `${end} ${reason}`)
+    const byReason = Map.groupBy(uncommitted, ({ end, reason }) => `${end} ${reason}`)
     return [...byReason.values()].map(reasonOf).toSorted((a, b) => b.runs - a.runs || a.seed - b.seed)
   }
 }

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { jobAddress } from '../../../actors/domain/addresses.ts'
 import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { isKonorError, type KonorError } from '../../../actors/domain/errors/konor-error.ts'
@@ -42,7 +42,7 @@ async function checkpoint(core: TestCore): Promise<number> {
 
 test('replay matches every live state of a random scenario, from the start or from a checkpoint', async t => {
   await fc.assert(
-    fc.asyncProperty(scenario, fc.boolean(), share, async (batches, fromStart, middle) => {
+    fc.property(scenario, fc.boolean(), share, async (batches, fromStart, middle) => {
       const core = await TestCore.start()
       const live = watch(core)
       const driver = new ScenarioRunner(core)

@@ -1,7 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import { INSPECTOR_SECTIONS, type InspectorSection } from '../../core/contract/inspector-sections.ts'
 import { NEED_TONES } from '../../core/contract/need-kinds.ts'
-import { groupBy } from '../../lib/collections/group-by.ts'
 import { useNeeds } from '../data/needs.ts'
 import { session, signOut } from '../data/session.ts'
 import { useStore } from '../data/store.ts'
@@ -32,7 +31,7 @@ export function Navigation() {
         Menu
       </button>
       <div class="sections">
-        {[...groupBy(sections, ({ area }) => area)].map(([area, members]) => (
+        {[...Map.groupBy(sections, ({ area }) => area)].map(([area, members]) => (
           <div key={area}>
             {area !== '' && <span aria-hidden="true">{area}</span>}
             <ul aria-label={area || undefined}>

@@ -10,9 +10,9 @@ const SCALE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 const sizeOf = (difference: Delta | undefined): number =>
   difference === undefined ? Infinity : encodeCanonical([...difference]).length
 
-test('applying a delta reproduces the target for arbitrary inputs', t => {
+test('applying a delta reproduces the target for arbitrary inputs', async t => {
   const edit = tuple(nat(2_000), nat(40), uint8Array({ maxLength: 40 }))
-  assert(
+  await assert(
     property(uint8Array({ maxLength: 2_000 }), array(edit, { maxLength: 8 }), (before, edits) => {
       let after = before
       for (const [at, left, fresh] of edits)

@@ -1,13 +1,9 @@
 import { pathToFileURL } from 'node:url'
-import * as declared from 'sqlite3'
-import type { Database, Statement } from 'sqlite3'
+import sqlite3, { type Database, type Statement } from 'sqlite3'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import { damagedJournal } from '../journal-errors.ts'
 import { journalError } from './journal-error.ts'
-
-// The package has a default export at runtime, but its types declare named exports.
-export const sqlite3 = (declared as unknown as { readonly default: typeof declared }).default
 
 export type SqlValue = number | string | Uint8Array | null
 export type SqlRow = Readonly<Record<string, unknown>>
@@ -170,11 +166,11 @@ export class PreparedStatement {
   }
 
   run(values: readonly SqlValue[]): Promise<void> {
-    return call(this.#sql, done => this.#statement.run(values, done))
+    return call(this.#sql, done => this.#statement.run(values as SqlValue[], error => done(error)))
   }
 
   all(values: readonly SqlValue[]): Promise<SqlRow[]> {
-    return call(this.#sql, done => this.#statement.all<SqlRow>(values, done))
+    return call(this.#sql, done => this.#statement.all(values as SqlValue[], done))
   }
 
   finalize(): Promise<void> {

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import type { JournalRecord } from '../journal.ts'
@@ -140,7 +140,7 @@ function rethrowUnlessRetryable(error: unknown): void {
 test('competing writers on a faulty log get correct outcomes, and followers get every record in order', async t => {
   const fates = { written: 0, nowhere: 0 }
   await fc.assert(
-    fc.asyncProperty(fc.integer(), async seed => {
+    fc.property(fc.integer(), async seed => {
       const random = new SeededRandom(seed)
       const log = new MemoryLog()
       const outcomes: Outcomes = new Map()

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { backoffMs } from './backoff.ts'
 
 const BACKOFF = { minMs: 100, maxMs: 5_000 }
@@ -9,7 +9,7 @@ test('the maximum delay doubles with each failure, up to the cap', t => {
   t.deepEqual(longest, [100, 200, 400, 3_200, 5_000, 5_000])
 })
 
-test('the delay scales linearly with the fraction, from a tenth of the maximum to the maximum', t => {
+test('the delay scales linearly with the fraction, from a tenth of the maximum to the maximum', async t => {
   const failures = fc.integer({ min: 1, max: 100 })
   const fraction = fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true })
   const law = fc.property(failures, fraction, (count, drawn) => {
@@ -17,5 +17,5 @@ test('the delay scales linearly with the fraction, from a tenth of the maximum t
     const share = backoffMs(BACKOFF, count, drawn) / longestMs
     return Math.abs(share - (0.1 + 0.9 * drawn)) < 1e-9
   })
-  t.notThrows(() => fc.assert(law))
+  await t.notThrowsAsync(fc.assert(law))
 })

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   DISTINCT_PER_CATEGORY_MAX,
   countRepeats,
@@ -58,14 +58,14 @@ test('info lines are suppressed only when an identical line floods', t => {
   t.is(lines.length, 100 + INFO_REPEATS_MAX)
 })
 
-test('every line is either written or included in exactly one count', t => {
+test('every line is either written or included in exactly one count', async t => {
   const step = fc.record({
     level: fc.constantFrom('info', 'warn', 'error'),
     node: fc.nat(2 * DISTINCT_PER_CATEGORY_MAX),
     times: fc.nat(2 * INFO_REPEATS_MAX),
     thenMs: fc.oneof(fc.constant(0), fc.nat(2 * FORGET_AFTER_MS)),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), steps => {
       const { logger, pass, total } = setUp()
       for (const { level, node, times, thenMs } of steps) {

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Machine } from '../../../simulations/world/machine.ts'
 import { Program } from '../../../simulations/world/program.ts'
 import { World } from '../../../simulations/world/world.ts'
@@ -18,7 +18,7 @@ type Content = number | 'torn'
 test('an acknowledged write survives a power failure intact', async t => {
   let kept = 0
   await fc.assert(
-    fc.asyncProperty(fc.integer(), async seed => {
+    fc.property(fc.integer(), async seed => {
       const random = new SeededRandom(seed)
       const world = new World(`files ${seed}`)
       const machine = new Machine(world, 'n1')

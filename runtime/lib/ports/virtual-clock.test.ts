@@ -2,9 +2,9 @@ import test from 'ava'
 import * as fc from 'fast-check'
 import { VirtualClock } from './virtual-clock.ts'
 
-test('timers fire exactly on time, ordered by deadline and insertion, unless canceled', t => {
+test('timers fire exactly on time, ordered by deadline and insertion, unless canceled', async t => {
   const timer = fc.record({ delayMs: fc.nat(50), cancel: fc.boolean() })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(timer, { maxLength: 300 }), timers => {
       const clock = new VirtualClock()
       const fired: { index: number; atMs: number }[] = []

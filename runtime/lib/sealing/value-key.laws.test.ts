@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { checkJson } from '../../core/manifest/check-entries.ts'
 import { isSealed, parseSealed, sealedOf } from './sealed-value.ts'
@@ -13,8 +13,8 @@ const OTHERS = [valueKeyOf(SECRET, '/shop/eu'), valueKeyOf(new Uint8Array(32), '
 const value = fc.jsonValue().filter(one => checkJson(one, []).length === 0)
 const entry = fc.string({ minLength: 1, maxLength: 20, unit: 'grapheme' })
 
-test('sealing round-trips and is deterministic', t => {
-  fc.assert(
+test('sealing round-trips and is deterministic', async t => {
+  await fc.assert(
     fc.property(entry, value, (name, given) => {
       const sealed = sealValue(KEY, name, given as CborValue)
       t.true(isSealed(sealed))
@@ -25,8 +25,8 @@ test('sealing round-trips and is deterministic', t => {
   )
 })
 
-test('decryption fails with another key, another entry or a flipped bit', t => {
-  fc.assert(
+test('decryption fails with another key, another entry or a flipped bit', async t => {
+  await fc.assert(
     fc.property(entry, entry, value, fc.nat(), (name, other, given, at) => {
       const sealed = sealValue(KEY, name, given as CborValue)
       for (const key of OTHERS) {

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Lexer, parse } from 'yaml'
 import { findMisleadingSpace } from './no-break-spaces.ts'
 import { yamlText } from './yaml-text.ts'
@@ -67,9 +67,9 @@ test('names the line, the column and the character, and never the text', t => {
   })
 })
 
-test('accepts everything that yamlText writes', t => {
+test('accepts everything that yamlText writes', async t => {
   const texts = fc.string({ unit: fc.constantFrom('\u00A0', ' ', ':', '-', '#', 'a', '1'), maxLength: 6 })
-  fc.assert(
+  await fc.assert(
     fc.property(texts, one => {
       const value = { [one]: [one], value: one, lines: `a\n${one}\nb` }
       const text = yamlText(value)

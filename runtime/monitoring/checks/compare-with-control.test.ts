@@ -69,9 +69,9 @@ test('a candidate equal to its control is rarely reported as worse', t => {
   t.true(worse < 40, `${worse} of 500`)
 })
 
-test('raising a worse candidate keeps it worse, and the pair count never exceeds the limit', t => {
+test('raising a worse candidate keeps it worse, and the pair count never exceeds the limit', async t => {
   const values = fc.array(fc.double({ min: 0, max: 1_000, noNaN: true }), { minLength: 0, maxLength: 90 })
-  fc.assert(
+  await fc.assert(
     fc.property(values, values, fc.double({ min: 0, max: 1, noNaN: true }), (ours, theirs, allowed) => {
       const control = series(theirs)
       const found = compareWithControl({ candidate: series(ours), control }, allowed)

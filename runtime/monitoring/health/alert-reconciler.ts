@@ -3,7 +3,6 @@ import { systemInput } from '../../core/leader/input-of.ts'
 import type { Leader } from '../../core/leader/leader.ts'
 import type { AlertChange } from '../../core/leader/commands/alerts.ts'
 import { contextOf, isInState } from '../../core/kernel/actor-record.ts'
-import { groupBy } from '../../lib/collections/group-by.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { anomalyKey } from './anomalies/anomaly.ts'
 
@@ -101,7 +100,7 @@ export class AlertReconciler {
 
 /** Groups changes by action and alert kind, preserving their order. */
 function groupByActionAndKind(changes: readonly AlertChange[]): AlertChange[][] {
-  return [...groupBy(changes, ({ change, kind }) => `${change} ${kind}`).values()]
+  return [...Map.groupBy(changes, ({ change, kind }) => `${change} ${kind}`).values()]
 }
 
 function logRecorded(alike: readonly AlertChange[], logger: Logger): void {

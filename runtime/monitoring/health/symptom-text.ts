@@ -2,7 +2,6 @@
 
 import { isErrorLine } from '../../../actors/domain/reason-excerpt.ts'
 import type { GroupFailure } from '../../core/leader/suspected-change.ts'
-import { groupBy } from '../../lib/collections/group-by.ts'
 import { formatNames } from '../../lib/text/format-names.ts'
 import { visibleText } from '../../lib/text/printable-text.ts'
 import type { ProcessSymptom, Symptom } from './anomalies/failing-process.ts'
@@ -43,7 +42,7 @@ export function describeSymptoms(
 /** Describes the failures and the refusals, each by its median over the flags. */
 function ratesOf(symptoms: readonly ProcessSymptom[]): readonly string[] {
   const flags = symptoms.flatMap(({ requests }) => requests ?? [])
-  return [...groupBy(flags, ({ areRefused }) => (areRefused ? 'refuse' : 'fail'))].map(([verb, own]) => {
+  return [...Map.groupBy(flags, ({ areRefused }) => (areRefused ? 'refuse' : 'fail'))].map(([verb, own]) => {
     const percents = own.map(({ percent }) => percent).sort((a, b) => a - b)
     return `${verb} ${percents[Math.floor(percents.length / 2)]}% of their requests`
   })
@@ -51,7 +50,7 @@ function ratesOf(symptoms: readonly ProcessSymptom[]): readonly string[] {
 
 /** Returns one item for each key. */
 function commonestFirst<Item>(items: readonly Item[], keyOf: (item: Item) => string): readonly Item[] {
-  return [...groupBy(items, keyOf).values()]
+  return [...Map.groupBy(items, keyOf).values()]
     .sort((a, b) => b.length - a.length)
     .flatMap(one => one.slice(0, 1))
 }

@@ -7,7 +7,6 @@ import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { keysText } from '../../core/leader/committed-values.ts'
 import { stopCommand } from '../../core/leader/stop-command.ts'
 import { lastChange } from '../../core/leader/suspected-change.ts'
-import { groupBy } from '../../lib/collections/group-by.ts'
 import { visibleText } from '../../lib/text/printable-text.ts'
 import { brokenRouteText, routeHistoryText } from '../checks/requests/route-text.ts'
 import type { Anomaly } from './anomalies/anomaly.ts'
@@ -18,39 +17,42 @@ export function brokenRouteAlerts(
   group: GroupContext,
   open: readonly AlertContent[],
 ): Anomaly[] {
-  return [...groupBy(openRoutes(group).toReversed(), one => one.revision)].flatMap(([revision, routes]) => {
-    const [first, ...more] = routes
-    const about = { kind: 'broken-route', subject: rolloutAddress(group.name, revision) } as const
-    const raised = open.find(
-      ({ kind, subject }) => kind === about.kind && subject === about.subject,
-    )?.evidence
-    // A raised alert keeps its text. It therefore clears with its route, and is raised again for the next one.
-    if (first === undefined || (raised && !routes.some(one => routeId(one) === routeId(Object(raised)))))
-      return []
-    const { process, route, job, before, since } = first
-    const sentences = [
-      brokenRouteText(first, `job ${job} in ${group.name}`),
-      routeHistoryText(first),
-      first.isAfterDeploy &&
-        'Nodes were replaced or restarted since it last worked, so a deploy may be the cause',
-      more.length > 0 && `These routes are broken too: ${keysText(more.map(one => visibleText(one.route)))}`,
-      ...adviceFor(view, group, first),
-    ]
-    return {
-      ...about,
-      severity: 'warning',
-      summary: sentences.filter(Boolean).join('. '),
-      evidence: {
-        group: group.name,
-        revision,
-        job,
-        process,
-        route,
-        before: { ...before },
-        since: { ...since },
-      },
-    }
-  })
+  return [...Map.groupBy(openRoutes(group).toReversed(), one => one.revision)].flatMap(
+    ([revision, routes]) => {
+      const [first, ...more] = routes
+      const about = { kind: 'broken-route', subject: rolloutAddress(group.name, revision) } as const
+      const raised = open.find(
+        ({ kind, subject }) => kind === about.kind && subject === about.subject,
+      )?.evidence
+      // A raised alert keeps its text. It therefore clears with its route, and is raised again for the next one.
+      if (first === undefined || (raised && !routes.some(one => routeId(one) === routeId(Object(raised)))))
+        return []
+      const { process, route, job, before, since } = first
+      const sentences = [
+        brokenRouteText(first, `job ${job} in ${group.name}`),
+        routeHistoryText(first),
+        first.isAfterDeploy &&
+          'Nodes were replaced or restarted since it last worked, so a deploy may be the cause',
+        more.length > 0 &&
+          `These routes are broken too: ${keysText(more.map(one => visibleText(one.route)))}`,
+        ...adviceFor(view, group, first),
+      ]
+      return {
+        ...about,
+        severity: 'warning',
+        summary: sentences.filter(Boolean).join('. '),
+        evidence: {
+          group: group.name,
+          revision,
+          job,
+          process,
+          route,
+          before: { ...before },
+          since: { ...since },
+        },
+      }
+    },
+  )
 }
 
 /** A rare route may have had no request between two changes, so each of them is a suspect. */

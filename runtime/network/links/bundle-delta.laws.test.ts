@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
@@ -21,7 +21,7 @@ function deltaOf(base: Uint8Array, target: Uint8Array) {
 
 test('any sequence of deltas gives the bytes of the full bundle, also if revisions are skipped', async t => {
   const revisions = fc.array(fc.record({ edits, isSkipped: fc.boolean() }), { maxLength: 20 })
-  const law = fc.asyncProperty(revisions, async all => {
+  const law = fc.property(revisions, async all => {
     const entries = new Map<string, CborValue>([['the ballast that no edit can touch', BALLAST]])
     const received = new ReceivedDeltas()
     let full = encodeCanonical(Object.fromEntries(entries))

@@ -53,7 +53,7 @@ export function testLinkConformance(test: DeclareTest, name: string, createFixtu
         { maxLength: 24 },
       )
       await fc.assert(
-        fc.asyncProperty(sizes, sizes, async (there, back) => {
+        fc.property(sizes, sizes, async (there, back) => {
           await Promise.all([sendAll(link, there.map(patterned)), sendAll(farLink, back.map(patterned))])
           t.deepEqual((await far.take(there.length)).map(summary), there.map(patterned).map(summary))
           t.deepEqual((await near.take(back.length)).map(summary), back.map(patterned).map(summary))

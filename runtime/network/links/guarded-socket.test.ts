@@ -79,9 +79,9 @@ function feed(guard: FrameGuard, bytes: Uint8Array, cuts: readonly number[]): st
 
 const cuts = fc.array(fc.integer({ min: 1, max: 200 }), { maxLength: 50 })
 
-test('a valid stream passes regardless of how it is split', t => {
+test('a valid stream passes regardless of how it is split', async t => {
   const lengths = fc.array(fc.integer({ min: 18, max: 2_000 }), { maxLength: 8 })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.boolean(), lengths, cuts, (fromInitiator, lengths, cuts) => {
       const guard = new FrameGuard(fromInitiator)
       const bytes = frames(fromInitiator ? REQUEST : ANSWER, STREAM_HEADER, ...lengths)
@@ -93,9 +93,9 @@ test('a valid stream passes regardless of how it is split', t => {
   )
 })
 
-test('the error for an invalid stream does not depend on how it is split', t => {
+test('the error for an invalid stream does not depend on how it is split', async t => {
   const length = fc.oneof(fc.constantFrom(0, 1, 17, 18, ANSWER, STREAM_HEADER, REQUEST), fc.nat(300))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.boolean(), fc.array(length, { maxLength: 6 }), cuts, (fromInitiator, lengths, cuts) => {
       const bytes = frames(...lengths)
       t.is(feed(new FrameGuard(fromInitiator), bytes, cuts), feed(new FrameGuard(fromInitiator), bytes, []))

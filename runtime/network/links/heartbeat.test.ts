@@ -29,8 +29,8 @@ class StallingClock extends VirtualClock {
   }
 }
 
-test('never flags a responsive peer, and detects a silent one within the timeout plus two intervals', t => {
-  fc.assert(
+test('never flags a responsive peer, and detects a silent one within the timeout plus two intervals', async t => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 50 }), fc.nat(99), (beats, phaseMs) => {
       const clock = new VirtualClock()
       const { heartbeat, silent } = watched(clock)

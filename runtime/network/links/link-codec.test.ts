@@ -216,8 +216,8 @@ const cbor: fc.Arbitrary<CborValue> = fc.letrec<{ value: CborValue }>(tie => ({
   ),
 })).value
 
-test('every agent message round-trips', t => {
-  fc.assert(
+test('every agent message round-trips', async t => {
+  await fc.assert(
     fc.property(agentMessage, message => {
       t.deepEqual(decodeAgentMessage(encodeAgentMessage(message)), message)
     }),
@@ -225,8 +225,8 @@ test('every agent message round-trips', t => {
   )
 })
 
-test('every central message round-trips', t => {
-  fc.assert(
+test('every central message round-trips', async t => {
+  await fc.assert(
     fc.property(centralMessage, message => {
       t.deepEqual(decodeCentralMessage(encodeCentralMessage(message)), message)
     }),
@@ -243,9 +243,9 @@ test('ignores unknown messages and fields, for compatibility between versions', 
   t.deepEqual(decodeAgentMessage(encodeCanonical({ t: 'ping', n: 3, more: [1] })), { t: 'ping', n: 3 })
 })
 
-test('arbitrary bytes decode to a message, undefined or the coded error', t => {
+test('arbitrary bytes decode to a message, undefined or the coded error', async t => {
   for (const decode of [decodeAgentMessage, decodeCentralMessage])
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(fc.uint8Array({ maxLength: 200 }), cbor.map(encodeCanonical)), bytes => {
         t.true(isHarmless(() => decode(bytes)))
       }),
@@ -253,12 +253,12 @@ test('arbitrary bytes decode to a message, undefined or the coded error', t => {
     )
 })
 
-test('a field with a wrong value is either rejected or harmless', t => {
+test('a field with a wrong value is either rejected or harmless', async t => {
   const messages = fc.oneof(
     agentMessage.map(message => ({ bytes: encodeAgentMessage(message), decode: decodeAgentMessage })),
     centralMessage.map(message => ({ bytes: encodeCentralMessage(message), decode: decodeCentralMessage })),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(messages, fc.nat(), cbor, ({ bytes, decode }, pick, wrong) => {
       const fields = { ...(decodeCbor(bytes) as Record<string, CborValue>) }
       const names = Object.keys(fields)
@@ -316,8 +316,8 @@ test('drops an invalid trace context', t => {
   t.deepEqual(decodeAgentMessage(bytes), { t: 'report', seq: 1, groups: [] })
 })
 
-test('truncates a reason of any length to its limit', t => {
-  fc.assert(
+test('truncates a reason of any length to its limit', async t => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary', maxLength: LINK_REASON_LENGTH_MAX * 2 }), reason => {
       const message: AgentMessage = {
         t: 'report',

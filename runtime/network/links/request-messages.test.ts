@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { DURATION_BUCKETS } from '../../../actors/domain/durations.ts'
 import {
   REQUEST_PROCESSES_MAX,
@@ -21,8 +21,8 @@ const answerOf = (fields: Partial<RequestsAnswer>): RequestsAnswer => ({
   ...fields,
 })
 
-test('durations and named work survive the link', t => {
-  fc.assert(
+test('durations and named work survive the link', async t => {
+  await fc.assert(
     fc.property(lists, lists, (recent, other) => {
       const answer = answerOf({
         processes: [
@@ -35,11 +35,11 @@ test('durations and named work survive the link', t => {
   )
 })
 
-test('any bytes unpack within the limits, or not at all', t => {
+test('any bytes unpack within the limits, or not at all', async t => {
   t.is(unpackCounts(packCounts([[1, 2, 3]]), 1, 2), undefined)
   t.is(unpackCounts(packCounts([[1], [1]]), 1, 2), undefined)
   t.is(unpackCounts(packCounts([[300]]).slice(0, -1), 1, 2), undefined)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array(), bytes =>
       (unpackCounts(bytes, 3, 200) ?? []).flat().every(one => one <= REQUESTS_PER_SLOT_MAX),
     ),

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
 import {
   decodeStatistics,
@@ -91,8 +91,8 @@ const statistics: fc.Arbitrary<Statistics> = fc.record(
   },
 )
 
-test('any statistics fit the size limit and round-trip', t => {
-  fc.assert(
+test('any statistics fit the size limit and round-trip', async t => {
+  await fc.assert(
     fc.property(statistics, measured => {
       const bytes = encodeStatistics(measured)
       const decoded = decodeStatistics(bytes)
@@ -103,8 +103,8 @@ test('any statistics fit the size limit and round-trip', t => {
   )
 })
 
-test('decoding arbitrary bytes never throws', t => {
-  fc.assert(
+test('decoding arbitrary bytes never throws', async t => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 256 }), bytes => {
       const decoded = decodeStatistics(bytes)
       t.true(isRefused(decoded) || typeof decoded.version === 'string')

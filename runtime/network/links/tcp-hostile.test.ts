@@ -138,7 +138,7 @@ test('closes a connection that sends arbitrary bytes, and keeps serving valid cl
     fc.constant(Uint8Array.from(Buffer.from('GET / HTTP/1.1\r\nHost: x\r\n\r\n'))),
   )
   await fc.assert(
-    fc.asyncProperty(junk, fc.nat(300), async (bytes, cut) => {
+    fc.property(junk, fc.nat(300), async (bytes, cut) => {
       const socket = raw(t, hosted.server.address)
       const closed = closeOf(socket)
       await once(socket, 'connect')
@@ -356,7 +356,7 @@ async function relay(
       socket.on('error', () => {})
       socket.on('close', () => other.destroy())
     }
-    near.on('data', bytes => far.write(change(bytes)))
+    near.on('data', (bytes: Buffer) => far.write(change(bytes)))
     near.on('end', () => far.end())
     far.pipe(near)
   })

@@ -5,7 +5,6 @@ import { DEPLOYMENT_STATES } from '../../core/contract/deployment-states.ts'
 import { driftCheckFailure } from './drift-schedule.ts'
 import { contextOf } from '../../core/kernel/actor-record.ts'
 import { namespacePaths, namespacesOf } from '../../core/governance/namespaces.ts'
-import { groupBy } from '../../lib/collections/group-by.ts'
 import { quotaAt, quotaUsageOf } from './quotas.ts'
 
 /** These bound the number of series. */
@@ -24,7 +23,7 @@ export function setDeploymentGauges(metrics: Metrics, view: StateView): void {
     return namespace === undefined ? [] : { namespace, state: states[index] }
   })
   metrics.resetGauge('konor_namespace_deployments')
-  const byNamespace = [...groupBy(owned, one => one.namespace)].sort(([a], [b]) => (a < b ? -1 : 1))
+  const byNamespace = [...Map.groupBy(owned, one => one.namespace)].sort(([a], [b]) => (a < b ? -1 : 1))
   for (const [namespace, own] of byNamespace.slice(0, NAMESPACES_MAX))
     for (const state of DEPLOYMENT_STATES)
       metrics.set(

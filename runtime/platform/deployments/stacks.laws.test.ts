@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 import { contextOf, isDone, isInState } from '../../core/kernel/actor-record.ts'
 import { TestCore } from '../../core/leader/core.test.kit.ts'
@@ -11,7 +11,7 @@ const RUNS = process.env['KONOR_TEST'] === 'full' ? 200 : 8
 
 test('no sequence of actions destroys or repeats work without promotion, or loses a job', async t => {
   const scenarios = fc.array(fc.constantFrom(...STACK_ACTIONS), { minLength: 80, maxLength: 120 })
-  const property = fc.asyncProperty(scenarios, async actions => {
+  const property = fc.property(scenarios, async actions => {
     const core = await TestCore.start()
     const act = await stackScenario(core)
     const { view } = core.leader

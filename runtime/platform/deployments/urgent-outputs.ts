@@ -21,7 +21,6 @@ import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { checkGroup } from '../../core/leader/commands/group-rights.ts'
 import type { JobRequest } from '../../core/leader/preparation.ts'
 import { groupsLayering } from '../../core/leader/state-queries.ts'
-import { groupBy } from '../../lib/collections/group-by.ts'
 import type { PlanResult } from '../../network/links/runner-protocol.ts'
 import { currentOutputsDigest } from './dependencies.ts'
 import { withoutOrderOptions } from './order-flags.ts'
@@ -152,7 +151,7 @@ function repeats(order: DeploymentOperation, earlier: DeploymentOperation | null
 }
 
 function inputsByPath(view: StateView, order: DeploymentOperation): Readonly<Record<string, Digest>> {
-  const byPath = [...groupBy(order.needs ?? [], ({ path }) => path)]
+  const byPath = [...Map.groupBy(order.needs ?? [], ({ path }) => path)]
   return Object.fromEntries(
     byPath.map(([path, needs]) => [path, currentOutputsDigest(view, { ...order, needs })]),
   )

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import Fastify from 'fastify'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
@@ -33,8 +33,8 @@ test('a path becomes one segment, and its key or trailing slash is preserved', t
   for (const [url, expected] of Object.entries(cases)) t.is(rewriteConfigUrl(url), expected)
 })
 
-test('every path and key round-trips, and rewriting is idempotent', t => {
-  fc.assert(
+test('every path and key round-trips, and rewriting is idempotent', async t => {
+  await fc.assert(
     fc.property(fc.array(segment, { minLength: 1, maxLength: 12 }), segment, (segments, key) => {
       const once = rewriteConfigUrl(`/api/v1/config/${segments.join('/')}/${key}`)
       const [, , , , path = '', last] = once.split('/')

@@ -5,7 +5,7 @@ import { readInSteps } from './read-in-steps.ts'
 
 test('a page that is read in steps equals the page that is read at once', async t => {
   const size = fc.integer({ min: 1, max: 30 })
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.uniqueArray(fc.string({ minLength: 1 }), { maxLength: 30 }),
     size,
     size,

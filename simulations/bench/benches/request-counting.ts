@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect } from 'node:net'
 import { serveCounting } from '../../../agent/socket/serve-groups.test.kit.ts'
 import { quantile } from '../../kit/statistics.test.kit.ts'
+import type { TeardownContext } from '../../kit/teardown-context.test.kit.ts'
 import type { Bench } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 
@@ -26,10 +27,10 @@ export const requestCountingBench: Bench = {
 }
 
 /** One server alternates between both modes, so that other load on the machine affects them equally. */
-async function measure(teardown: (step: () => unknown) => void): Promise<Figure> {
+async function measure(teardown: TeardownContext['teardown']): Promise<Figure> {
   const agent = await serveCounting({ teardown })
   const server = fork(new URL('../programs/counting-server.js', import.meta.url), [agent.path])
-  teardown(() => server.kill())
+  teardown(() => void server.kill())
   const [{ port }] = (await once(server, 'message')) as [AddressInfo]
   const cpuUs = async (): Promise<number> => {
     server.send('cpu')

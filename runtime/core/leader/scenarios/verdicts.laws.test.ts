@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { groupAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import { checkRecord, invariantHistoryOf } from '../check-invariants.ts'
@@ -38,7 +38,7 @@ async function perform({ core }: PolicyScenario, { node, does }: Operation): Pro
 test('a single rejection reaches the policy before the commit and degrades the group after it', async t => {
   const seen = { steady: 0, degraded: 0 }
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom('eventual', 'strong'),
       fc.boolean(),
       fc.array(operation, { minLength: 10, maxLength: 40 }),
@@ -65,7 +65,7 @@ test('a single rejection reaches the policy before the commit and degrades the g
         await scenario.core.stop()
       },
     ),
-    { numRuns: RUNS, seed: 1, includeErrorInReport: true },
+    { numRuns: RUNS, seed: 1 },
   )
   t.true(seen.steady > RUNS && seen.degraded > RUNS, `too few cases of an outcome: ${JSON.stringify(seen)}`)
 })

@@ -1,6 +1,6 @@
 import { ok } from 'node:assert'
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { forecastWaves } from '../../../../policies/forecast-waves.ts'
 import { TestFleet } from '../scenarios/lost-nodes.test.kit.ts'
 import { countedNodesOf, waveOutlook } from './wave-outlook.ts'
@@ -56,7 +56,7 @@ function addedNodes(lines: readonly string[]): readonly number[] {
 test('the forecast and the status of a custom policy have the waves that it then runs', async t => {
   let longest = 0
   await fc.assert(
-    fc.asyncProperty(fc.array(stage, { minLength: 1, maxLength: 3 }), async stages => {
+    fc.property(fc.array(stage, { minLength: 1, maxLength: 3 }), async stages => {
       const fleet = await TestFleet.start(policyOf(stages), 0)
       try {
         for (const [index, labels] of LABELS.entries()) await fleet.join(`n${index}`, {}, labels)
@@ -82,7 +82,7 @@ test('the forecast and the status of a custom policy have the waves that it then
         await fleet.core.stop()
       }
     }),
-    { numRuns: 30, includeErrorInReport: true },
+    { numRuns: 30 },
   )
   t.true(longest >= 5)
 })

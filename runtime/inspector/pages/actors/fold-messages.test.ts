@@ -1,12 +1,12 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { UNFOLDED_MAX, foldMessages } from './fold-messages.ts'
 
 const address = fc.tuple(fc.constantFrom('sub', 'node', 'group'), fc.nat(8)).map(parts => parts.join('/'))
 const message = fc.record({ from: address, to: address, event: fc.constantFrom('WISH', 'REPORT') })
 
-test("folding loses no message, leaves few parties per kind, and keeps the page's actor separate", t => {
-  fc.assert(
+test("folding loses no message, leaves few parties per kind, and keeps the page's actor separate", async t => {
+  await fc.assert(
     fc.property(fc.array(message, { maxLength: 40 }), address, (messages, own) => {
       const { participants, steps } = foldMessages(messages, own)
       t.is(

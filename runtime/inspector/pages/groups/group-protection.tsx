@@ -1,7 +1,6 @@
 import { COVERAGE_TEXTS, type RequestCoverage } from '../../../core/contract/request-coverage.ts'
 import { EVIDENCE_LIMIT, evidenceText } from '../../../core/contract/service-evidence.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
-import { groupBy } from '../../../lib/collections/group-by.ts'
 import { Finding } from '../../parts/findings.tsx'
 import { namesText, plural } from '../../parts/format-text.ts'
 import { Panel } from '../../parts/panel.tsx'
@@ -63,7 +62,7 @@ export function GroupProtection({
 }
 
 function WatchedRequests({ rows }: { readonly rows: readonly RequestCoverage[] }) {
-  const states = [...groupBy(rows, ({ state }) => state)].map(([state, same]) => {
+  const states = [...Map.groupBy(rows, ({ state }) => state)].map(([state, same]) => {
     const processes = same.map(({ process }) => process)
     return `${namesText(processes, NAMED_MAX)} (${state})`
   })

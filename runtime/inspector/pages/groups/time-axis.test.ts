@@ -1,10 +1,10 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { timeAxis } from './time-axis.ts'
 
-test('positions are monotonic in time and stay within the axis', t => {
+test('positions are monotonic in time and stay within the axis', async t => {
   const moment = fc.integer({ min: 0, max: 1e9 })
-  t.notThrows(() =>
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(fc.array(moment, { minLength: 1 }), moment, moment, (pinned, one, other) => {
         const axis = timeAxis(pinned)

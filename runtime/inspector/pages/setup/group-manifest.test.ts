@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { documentOf, fieldChanges } from './documents.ts'
 import { groupFieldsOf, groupManifest, groupProblem, withGroupFields } from './group-manifest.ts'
 import { EVERY_SETTING } from '../../../../actors/group/settings.test.kit.ts'
@@ -7,11 +7,11 @@ import type { GroupView } from '../../../core/contract/views.ts'
 
 const SPEC = { sets: ['/a'], policy: 'strong' }
 
-test('the group form preserves any label value and process name', t => {
+test('the group form preserves any label value and process name', async t => {
   const value = fc.string({
     unit: fc.constantFrom('a', ' ', ',', '"', '\\', '=', '[', ']', '#', ':', '\n', '\u2028'),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ a: value, b: value }), labels => {
       const document = documentOf(
         'Group',

@@ -1,4 +1,4 @@
-import { constants, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks'
+import { constants, PerformanceObserver } from 'node:perf_hooks'
 import process from 'node:process'
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8'
 
@@ -18,7 +18,9 @@ export function heapUse(): HeapUse {
   if (liveBytes === undefined) {
     liveBytes = oldBytes()
     new PerformanceObserver(list => {
-      const details = list.getEntries().map(one => (one as { detail?: NodeGCPerformanceDetail }).detail)
+      const details = list
+        .getEntries()
+        .map(one => (one as { detail?: { kind?: number; flags?: number } }).detail)
       if (details.some(one => one?.kind === constants.NODE_PERFORMANCE_GC_MAJOR)) liveBytes = oldBytes()
     }).observe({ type: 'gc' })
   }

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { pino } from 'pino'
 import type { Logger } from '../logger.ts'
 import { createPinoLogger } from './pino-logger.ts'
@@ -39,20 +39,20 @@ function lineOf(logger: Logger, parent: object, fields: object, message: string)
   return written.replace(/"time":\d+,/, '')
 }
 
-test("redaction gives the same line as pino's paths, which reach three levels deep", t => {
-  t.notThrows(() =>
+test("redaction gives the same line as pino's paths, which reach three levels deep", async t => {
+  await t.notThrowsAsync(
     fc.assert(
-      fc.property(records(3), records(3), text, (...input) => {
-        return lineOf(ours, ...input) === lineOf(byPaths, ...input)
+      fc.property(records(3), records(3), text, (first, second, message) => {
+        return lineOf(ours, first, second, message) === lineOf(byPaths, first, second, message)
       }),
       RUNS,
     ),
   )
 })
 
-test('a log line does not depend on the value of a secret field, at any depth', t => {
+test('a log line does not depend on the value of a secret field, at any depth', async t => {
   const above = fc.array(fc.tuple(key, records(1), fc.boolean()), { maxLength: 10 })
-  t.notThrows(() =>
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(above, fc.constantFrom(...NAMES), values(3), (levels, name, secret) => {
         const lineWith = (value: unknown): string => {

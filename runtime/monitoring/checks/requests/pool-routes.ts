@@ -2,7 +2,6 @@
 
 import { sumOfRequests } from '../../../../actors/domain/request-counts.ts'
 import type { RouteAnswers, RouteReport, RouteSuccess } from '../../../../actors/domain/request-reports.ts'
-import { groupBy } from '../../../lib/collections/group-by.ts'
 
 /** Returns the newest revision that some node has cleared, and the age of the newest cleared success. */
 export function clearedOf(reports: readonly RouteReport[]): RouteSuccess | undefined {
@@ -31,7 +30,7 @@ export function workedAgeOf(answers: readonly RouteAnswers[]): number {
 
 /** Returns one item for each revision, oldest first. */
 export function byRevision(answers: readonly RouteAnswers[]): readonly RouteAnswers[] {
-  return [...groupBy(answers, one => one.revision)]
+  return [...Map.groupBy(answers, one => one.revision)]
     .map(([revision, own]) => {
       const ageMs = workedAgeOf(own)
       return {

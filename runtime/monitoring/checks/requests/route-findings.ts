@@ -11,7 +11,6 @@ import type { AskedRoute } from '../../../../actors/domain/request-reports.ts'
 import { ASKED_ROUTES_MAX } from '../../../../actors/domain/request-counts.ts'
 import { BROKEN_ROUTES_MAX, openRoutes } from '../../../../actors/group/broken-routes.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
-import { groupBy } from '../../../lib/collections/group-by.ts'
 import type { NodeAnswer } from './judge-requests.ts'
 import { judgeRoute, type RouteVerdict, workingRevision } from './judge-routes.ts'
 import { RouteMemory } from './route-memory.ts'
@@ -62,7 +61,7 @@ export class RouteFindings {
     changeAt: ChangeAt,
   ): readonly RouteVerdict[] {
     const asked = new Set(poll.asked.map(routeId))
-    const routes = [...groupBy(poll.answers.flatMap(routesIn), routeId)].map(([id, live]) => {
+    const routes = [...Map.groupBy(poll.answers.flatMap(routesIn), routeId)].map(([id, live]) => {
       const remembered = this.memory.recall(group, id, live, changeAt, poll.atMs)
       const reports = remembered ? [...live, remembered] : live
       return { id, live, remembered, rank: rankOf(reports), worksOn: workingRevision(reports, changeAt) }
@@ -155,7 +154,7 @@ function asBroken(route: RouteKey): AskedRoute {
 }
 
 function uniqueRoutes<Route extends RouteKey>(routes: readonly Route[]): readonly Route[] {
-  return [...groupBy(routes, routeId).values()].flatMap(([first]) => first ?? [])
+  return [...Map.groupBy(routes, routeId).values()].flatMap(([first]) => first ?? [])
 }
 
 function isSame(a: Omit<BrokenRoute, 'state'>, b: Omit<BrokenRoute, 'state'>): boolean {

@@ -16,7 +16,6 @@ import {
 } from '../../../../actors/domain/route-counts.ts'
 import { ROUTES_MAX } from '../../../../actors/domain/request-counts.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
-import { groupBy } from '../../../lib/collections/group-by.ts'
 import { beforeAgeOf, byRevision, clearedOf } from './pool-routes.ts'
 
 /** Maximum number of routes over all groups. Each group with routes has an equal share. */
@@ -57,7 +56,7 @@ export class RouteMemory {
   collect(group: Group, reports: readonly RouteReport[], changeAt: ChangeAt, nowMs: number): void {
     this.#collected.set(group.name, { stage: stageOf(group), atMs: nowMs })
     const routes = this.#groups.get(group.name) ?? new Map<string, Remembered>()
-    for (const [id, own] of groupBy(reports, routeId)) remember(routes, id, own, changeAt, nowMs)
+    for (const [id, own] of Map.groupBy(reports, routeId)) remember(routes, id, own, changeAt, nowMs)
     for (const [id, { report, atMs }] of routes)
       if (beforeAgeOf(report) + nowMs - atMs > 2 * ROUTE_DAY_MS) routes.delete(id)
     if (routes.size > 0 || this.hasRoutes(group.name)) this.#groups.set(group.name, routes)

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import { detectFlapping, FLAPPING, startFlapping } from './flapping.ts'
 import { detectRising, resumeRising, RISING, RISING_START, type RisingState } from './rising-round-trip.ts'
@@ -132,8 +132,8 @@ test('upgrades that each finish within the grace period raise no alert', t => {
   t.deepEqual(skew([[0, 1], ...upgrade, [30, 1], ...again, [65, 1]]).verdicts, [])
 })
 
-test('a constant round-trip time is never an anomaly', t => {
-  fc.assert(
+test('a constant round-trip time is never an anomaly', async t => {
+  await fc.assert(
     fc.property(
       fc.double({ min: 0, max: 1e6, noNaN: true }),
       fc.integer({ min: 1, max: 500 }),
@@ -144,9 +144,9 @@ test('a constant round-trip time is never an anomaly', t => {
   )
 })
 
-test('raise and clear alternate for any input', t => {
+test('raise and clear alternate for any input', async t => {
   const anything = fc.array(fc.double({ min: 0, max: 1_000, noNaN: true }), { maxLength: 400 })
-  fc.assert(
+  await fc.assert(
     fc.property(anything, samples => {
       const verdicts = kinds(rising(samples).verdicts)
       t.true(verdicts.every((verdict, index) => verdict === (index % 2 === 0 ? 'raise' : 'clear')))

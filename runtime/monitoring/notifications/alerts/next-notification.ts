@@ -3,7 +3,6 @@ import type { AlertNotification, Incident, ReceiverContext } from '../../../../a
 import { groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { groupBy } from '../../../lib/collections/group-by.ts'
 import { matchesSubject } from './group-filter.ts'
 import type { Receiver } from './receivers.ts'
 
@@ -56,7 +55,7 @@ function isRaised({ clearedAtMs }: AlertContext): boolean {
 
 function byKind(alerts: readonly AlertContext[]): ReadonlyMap<string, readonly AlertContext[]> {
   const oldestFirst = alerts.toSorted((a, b) => latestRaise(a).seq - latestRaise(b).seq)
-  return groupBy(oldestFirst, ({ kind }) => kind)
+  return Map.groupBy(oldestFirst, ({ kind }) => kind)
 }
 
 function isUnreported(alert: AlertContext, { toldSeq, sinceMs }: ReceiverContext, nowMs: number): boolean {

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { BroadcastQueue } from './broadcast-queue.ts'
 import { updateSizeBytes } from './message-size.ts'
 import type { RecordState, Update } from './messages.ts'
@@ -44,9 +44,9 @@ test('a newer update replaces the one it supersedes and resets its transmission 
   t.false(queue.hasUnsent)
 })
 
-test('every update is sent exactly as often as the limit', t => {
+test('every update is sent exactly as often as the limit', async t => {
   const ids = fc.uniqueArray(fc.stringMatching(/^[a-z]{4}$/), { minLength: 1, maxLength: 60 })
-  t.notThrows(() =>
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(
         ids,

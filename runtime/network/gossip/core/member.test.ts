@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Member } from './member.ts'
 import type { Message, Sender, Update } from './messages.ts'
 import type { StepResult } from './step.ts'
@@ -285,14 +285,14 @@ function viewAfter(list: readonly Update[]): unknown {
   })
 }
 
-test('merging is commutative, associative and idempotent', t => {
+test('merging is commutative, associative and idempotent', async t => {
   const scenarios = fc
     .array(updateLists, { maxLength: 6 })
     .map(results => results.flat())
     .chain(list =>
       fc.tuple(fc.constant(list), fc.shuffledSubarray([...list, ...list], { minLength: list.length * 2 })),
     )
-  t.notThrows(() =>
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(scenarios, ([list, shuffled]) => {
         const known = viewAfter(list)

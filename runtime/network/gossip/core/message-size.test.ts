@@ -1,6 +1,6 @@
 import test from 'ava'
 import { encode } from 'cbor-x'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { DATAGRAM_OVERHEAD_BYTES, type Update } from './messages.ts'
 import { messageSizeBytes, updateSizeBytes } from './message-size.ts'
 
@@ -43,8 +43,8 @@ function asArray(update: Update): unknown[] {
   return [...head, update.address ?? null, metaHash, signature]
 }
 
-test('the estimated size of an update matches its encoding', t => {
-  t.notThrows(() =>
+test('the estimated size of an update matches its encoding', async t => {
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(updates, update => {
         const encoded = encode(asArray(update)).length

@@ -1,10 +1,10 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import { Feistel, ProbeOrder } from './probe-order.ts'
 
-test('the shuffle is a permutation for any size and tweak', t => {
-  t.notThrows(() =>
+test('the shuffle is a permutation for any size and tweak', async t => {
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 700 }), fc.nat(50), fc.nat(), (size, tweak, seed) => {
         const shuffle = new Feistel(new SeededRandom(seed), size)
@@ -15,8 +15,8 @@ test('the shuffle is a permutation for any size and tweak', t => {
   )
 })
 
-test('every slot occurs once per pass and recurs within about 1.25 passes', t => {
-  t.notThrows(() =>
+test('every slot occurs once per pass and recurs within about 1.25 passes', async t => {
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 300 }), fc.nat(), (size, seed) => {
         const order = new ProbeOrder(new SeededRandom(seed))
@@ -38,8 +38,8 @@ test('every slot occurs once per pass and recurs within about 1.25 passes', t =>
   )
 })
 
-test('a slot that appears during a pass is visited in that pass', t => {
-  t.notThrows(() =>
+test('a slot that appears during a pass is visited in that pass', async t => {
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(fc.integer({ min: 2, max: 100 }), fc.nat(), fc.nat(99), (size, seed, when) => {
         const order = new ProbeOrder(new SeededRandom(seed))

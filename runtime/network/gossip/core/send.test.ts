@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import { Member } from './member.ts'
 import type { MemberRecord } from './member-record.ts'
@@ -36,7 +36,7 @@ test('picks a member that the random draws never hit', t => {
   )
 })
 
-test('picks distinct eligible members up to the count, and never itself', t => {
+test('picks distinct eligible members up to the count, and never itself', async t => {
   const status = fc.constantFrom('alive' as const, 'dead' as const, 'left' as const)
   const fraction = fc.double({ min: 0, max: 0.999, noNaN: true })
   const shape = [
@@ -44,7 +44,7 @@ test('picks distinct eligible members up to the count, and never itself', t => {
     fc.array(fraction, { minLength: 1, maxLength: 5 }),
     fc.integer({ min: 0, max: 5 }),
   ] as const
-  fc.assert(
+  await fc.assert(
     fc.property(...shape, (statuses, fractions, count) => {
       const picked = pickMembers(stateOf(statuses, fractions), count, isAlive)
       const wanted = statuses.slice(1).filter(one => one === 'alive').length

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Suspicion } from './suspicion.ts'
 
 const options = { startedAtMs: 1_000, minMs: 3_000, maxMs: 18_000, confirmationsWanted: 2 }
@@ -34,8 +34,8 @@ test('a local pause extends the deadline, but only by the part after the suspici
   t.is(young.deadlineMs, 2_900 + 18_000 + 100)
 })
 
-test('the timeout stays between the minimum and maximum for any order of accusers', t => {
-  t.notThrows(() =>
+test('the timeout stays between the minimum and maximum for any order of accusers', async t => {
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(fc.array(fc.constantFrom('a', 'b', 'c', 'd', 'e')), fc.nat(4), (accusers, wanted) => {
         const suspicion = new Suspicion({ ...options, confirmationsWanted: wanted })

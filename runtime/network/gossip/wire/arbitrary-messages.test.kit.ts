@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Message, Update } from '../core/messages.ts'
 import { memberIdOf, PUBLIC_KEY_BYTES } from './member-identity.ts'
 

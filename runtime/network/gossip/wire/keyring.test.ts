@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import {
   GROUP_KEY,
@@ -35,9 +35,9 @@ test('a keyring rejects keys beyond its limit', t => {
   t.notThrows(() => keyring.install(GROUP_KEY))
 })
 
-test('the digest identifies the set of keys regardless of their order', t => {
+test('the digest identifies the set of keys regardless of their order', async t => {
   const keys = [1, 2, 3, 4].map(n => new SeededRandom(n).bytes(32))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.shuffledSubarray(keys, { minLength: 4 }), ([first = GROUP_KEY, ...more]) => {
       const { digest } = createKeyring([first, ...more]).state
       return digest === keyringDigest(keys.map(keyIdOf))
@@ -46,7 +46,7 @@ test('the digest identifies the set of keys regardless of their order', t => {
   t.not(createKeyring([GROUP_KEY]).state.digest, createKeyring([GROUP_KEY, OTHER_KEY]).state.digest)
 })
 
-test('a rotation drops no packet in any interleaving of its steps', t => {
+test('a rotation drops no packet in any interleaving of its steps', async t => {
   const first = keyIdOf(GROUP_KEY)
   const second = keyIdOf(OTHER_KEY)
   const steps: readonly ((member: TestMember) => void)[] = [
@@ -54,7 +54,7 @@ test('a rotation drops no packet in any interleaving of its steps', t => {
     member => member.keyring.use(second),
     member => member.keyring.remove(first),
   ]
-  t.notThrows(() =>
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(fc.array(fc.constantFrom(0, 1, 2), { maxLength: 40 }), fc.nat(), (order, seed) => {
         const members = ['a', 'b', 'c'].map(name => testMember(name, { seed: String(seed) }))

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { decodeCbor } from '../../../../actors/domain/canonical/decode-cbor.ts'
 import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
@@ -15,8 +15,8 @@ const SCALE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 
 const speaker = { id: 'ab'.repeat(16), epoch: 3, incarnation: 1 }
 
-test('every message round-trips', t => {
-  fc.assert(
+test('every message round-trips', async t => {
+  await fc.assert(
     fc.property(speakers, messages, (speaker, message) => {
       t.deepEqual(decodeBody(encodeBody(speaker, message)), { speaker, message })
     }),
@@ -34,8 +34,8 @@ test('every message round-trips', t => {
   t.deepEqual(decodeBody(encodeBody(speaker, bare)).message, bare)
 })
 
-test('a message has exactly the size that the core estimates, with room for a keyring digest', t => {
-  fc.assert(
+test('a message has exactly the size that the core estimates, with room for a keyring digest', async t => {
+  await fc.assert(
     fc.property(speakers, messages, (speaker, message) => {
       const packetBytes = encodeBody(speaker, message).length + PACKET_OVERHEAD_BYTES
       return packetBytes === messageSizeBytes(message, speaker) && packetBytes <= messageSizeBytes(message)
@@ -69,10 +69,12 @@ const isOrderly = (bytes: Uint8Array): boolean => {
   }
 }
 
-test('random, mutated and truncated bodies decode to a message or the coded error', t => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: BODY_BYTES_MAX }), isOrderly), { numRuns: 500 * SCALE })
+test('random, mutated and truncated bodies decode to a message or the coded error', async t => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: BODY_BYTES_MAX }), isOrderly), {
+    numRuns: 500 * SCALE,
+  })
   const changes = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { minLength: 1, maxLength: 6 })
-  fc.assert(
+  await fc.assert(
     fc.property(messages, changes, (message, changes) => {
       const bytes = encodeBody(speaker, message)
       for (const [at, byte] of changes) bytes[at % bytes.length] = byte
@@ -80,7 +82,7 @@ test('random, mutated and truncated bodies decode to a message or the coded erro
     }),
     { numRuns: 500 * SCALE },
   )
-  t.notThrows(() =>
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(messages, fc.nat(), (message, cut) => {
         const bytes = encodeBody(speaker, message)
@@ -97,8 +99,8 @@ const strays = fc.oneof(
   fc.constant<CborValue>(Array<CborValue>(70).fill(0)),
 )
 
-test('a mistyped or out-of-bounds field decodes to a message or the coded error', t => {
-  t.notThrows(() =>
+test('a mistyped or out-of-bounds field decodes to a message or the coded error', async t => {
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(messages, fc.array(fc.nat(), { maxLength: 4 }), strays, (message, path, stray) => {
         const value = decodeCbor(encodeBody(speaker, message))

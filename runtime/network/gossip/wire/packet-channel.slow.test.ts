@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   CLUSTER,
   deliver,
@@ -88,11 +88,11 @@ test('a replayed echo does not revive an evicted session', t => {
   t.is(b.received.length, received + 1)
 })
 
-test('rejects any flipped bit and any truncated packet', t => {
+test('rejects any flipped bit and any truncated packet', async t => {
   const [a, b] = [testMember('a'), testMember('b')]
   exchange(a, b, PING)
   const datagram = a.channel.seal(NACK, b.address, 0)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(datagram.length * 8 - 1), bit => {
       const changed = Uint8Array.from(datagram)
       changed[bit >> 3] = (changed[bit >> 3] ?? 0) ^ (1 << (bit & 7))
@@ -150,12 +150,12 @@ test('a holder of the group key cannot impersonate another member', t => {
   t.is(b.received.length, received)
 })
 
-test('replies to an unverified sender are at most three times the size of its packet', t => {
+test('replies to an unverified sender are at most three times the size of its packet', async t => {
   const b = testMember('b')
   const context = Buffer.from(CLUSTER)
   const big = 2 ** 53 - 1
   const keyring = createKeyring([GROUP_KEY])
-  t.notThrows(() =>
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(
         fc.constantFrom(
@@ -221,11 +221,11 @@ test('seal throws for a message that does not fit in a datagram', t => {
   t.true(a.channel.seal(gossip(40), 'b:1', 0).length <= DATAGRAM_BYTES_MAX)
 })
 
-test('random and mutated datagrams never throw and are never accepted', t => {
+test('random and mutated datagrams never throw and are never accepted', async t => {
   const [a, b] = [testMember('a'), testMember('b')]
   exchange(a, b, PING)
   const datagram = a.channel.seal(PING, b.address, 0)
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.uint8Array({ maxLength: 1_300 }),

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import type { Message } from '../core/messages.ts'
 import {
@@ -150,8 +150,8 @@ test('simultaneous handshakes deliver both messages and establish the session', 
   )
 })
 
-test('handshakes succeed with 30 % packet loss, across restarts', t => {
-  t.notThrows(() =>
+test('handshakes succeed with 30 % packet loss, across restarts', async t => {
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(fc.nat(1_000_000), seed => {
         const random = new SeededRandom(seed)

@@ -1,13 +1,13 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ReplayWindow } from './session-table.ts'
 import { REPLAY_WINDOW_PACKETS } from './wire-limits.ts'
 
 /** The everyday suite runs a tenth of the inputs, and the full suite all of them. */
 const SCALE = process.env['KONOR_TEST'] === 'full' ? 10 : 1
 
-test('the replay window accepts the same counters as a reference set', t => {
-  t.notThrows(() =>
+test('the replay window accepts the same counters as a reference set', async t => {
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(
         fc.nat(5_000),

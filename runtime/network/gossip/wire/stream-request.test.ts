@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
@@ -22,12 +22,12 @@ test('the bodies match the protocol page byte for byte', t => {
   t.is(hex(reply), '870d5010ba682c8ad13513971e8b56881aab8b030101014109')
 })
 
-test('requests and replies round-trip, and never decode as each other', t => {
+test('requests and replies round-trip, and never decode as each other', async t => {
   const payload = fc.uint8Array({ maxLength: REQUEST_BYTES_MAX })
   const name = fc.string({ minLength: 1, maxLength: REQUEST_NAME_LENGTH_MAX })
   const outcome = fc.constantFrom('more' as const, 'last' as const, 'refused' as const)
   const index = fc.nat(REPLY_PIECES_MAX - 1)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.record({ name, payload }), fc.record({ index, outcome, bytes: payload }), (one, other) => {
       const [request, reply] = [encodeRequest(SPEAKER, one), encodeReply(SPEAKER, other)]
       t.deepEqual(decodeRequest(request), { speaker: SPEAKER, request: one })

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import type { Message } from '../core/messages.ts'
 import { CLUSTER, GROUP_KEY, NACK, OTHER_KEY } from './channel-world.test.kit.ts'
@@ -45,11 +45,11 @@ function ends(dialer: StreamCredentials, acceptor: StreamCredentials, connection
 
 const [a, b] = [credentials('a'), credentials('b')]
 
-test('two members complete the handshake and exchange any message', t => {
+test('two members complete the handshake and exchange any message', async t => {
   const { dialer, acceptor, speaker, answerer } = connectedEnds(a, b)
   t.deepEqual(speaker, { id: a.identity.id, epoch: 2, incarnation: 1 })
   t.is(answerer.id, b.identity.id)
-  fc.assert(
+  await fc.assert(
     fc.property(messages, message => {
       t.deepEqual(acceptor.openMessage(dialer.message(message), speaker), { speaker, message })
     }),
@@ -101,11 +101,11 @@ test('a member in the middle can relay the hellos but cannot forge later packets
   t.true(dialer.openAcknowledgement(acceptor.acknowledgement(), answerer))
 })
 
-test('rejects flipped bits, truncated packets and random bytes without throwing', t => {
+test('rejects flipped bits, truncated packets and random bytes without throwing', async t => {
   const { dialer, acceptor, speaker } = connectedEnds(a, b)
   const packets: readonly Message[] = [NACK, { kind: 'welcome', records: [] }]
   for (const packet of packets.map(message => dialer.message(message))) {
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(packet.length * 8 - 1), bit => {
         const changed = Uint8Array.from(packet)
         changed[bit >> 3] = (changed[bit >> 3] ?? 0) ^ (1 << (bit & 7))
@@ -115,5 +115,7 @@ test('rejects flipped bits, truncated packets and random bytes without throwing'
     for (let length = 0; length < packet.length; length++)
       t.is(acceptor.openMessage(packet.subarray(0, length), speaker), undefined)
   }
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), bytes => acceptor.openHello(bytes) === undefined))
+  await fc.assert(
+    fc.property(fc.uint8Array({ maxLength: 300 }), bytes => acceptor.openHello(bytes) === undefined),
+  )
 })

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { manifest, output, startFakePlatform, deploymentAt } from './fake-platform.test.kit.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
@@ -218,41 +218,37 @@ test('for any operations, applies follow the graph and ready deployments have cu
       }),
     },
   )
-  const property = fc.asyncProperty(
-    fc.array(operation, { minLength: 25, maxLength: 40 }),
-    async operations => {
-      const { apply, remove, control, reads, world, stack, condition } = await startFakePlatform(t)
-      for (const one of operations) {
-        const chosen = 'order' in one && {
-          id: one.needs ? output(`${one.needs}#id`) : one.id,
-          ...(one.fails === 0 && { fail: 'apply' }),
-        }
-        await (
-          'order' in one
-            ? apply(deploymentAt(one.order, chosen || {}))
-            : 'remove' in one
-              ? remove(one.remove)
-              : control(one.to, one.steer)
-        ).catch((thrown: unknown) => {
-          if (!isKonorError(thrown) || thrown.code === 'KONOR_KERNEL_INPUT_FAULTED') throw thrown
-        })
-        const { nodes, edges } = reads.dependencies()
-        const place = (of: string): number => nodes.findIndex(node => node.path === of)
-        if (edges.some(({ from, to }) => place(to) < 0 || place(to) >= place(from)))
-          throw new Error('an edge runs against the order')
-        for (const [made, values] of world) {
-          const [need] = stack(made)?.declared.needs ?? []
-          if (stack(made)?.touched?.needs?.some(({ path: to }) => !world.has(to)))
-            throw new Error(`${made} uses what is gone`)
-          const isCurrent =
-            condition(made)?.state === 'ready' &&
-            stack(made)?.declared.digest === stack(made)?.applied?.digest
-          if (need && isCurrent && values['id'] !== world.get(need.path)?.['id'])
-            throw new Error(`${made} is ready with an old output`)
-        }
+  const property = fc.property(fc.array(operation, { minLength: 25, maxLength: 40 }), async operations => {
+    const { apply, remove, control, reads, world, stack, condition } = await startFakePlatform(t)
+    for (const one of operations) {
+      const chosen = 'order' in one && {
+        id: one.needs ? output(`${one.needs}#id`) : one.id,
+        ...(one.fails === 0 && { fail: 'apply' }),
       }
-    },
-  )
+      await (
+        'order' in one
+          ? apply(deploymentAt(one.order, chosen || {}))
+          : 'remove' in one
+            ? remove(one.remove)
+            : control(one.to, one.steer)
+      ).catch((thrown: unknown) => {
+        if (!isKonorError(thrown) || thrown.code === 'KONOR_KERNEL_INPUT_FAULTED') throw thrown
+      })
+      const { nodes, edges } = reads.dependencies()
+      const place = (of: string): number => nodes.findIndex(node => node.path === of)
+      if (edges.some(({ from, to }) => place(to) < 0 || place(to) >= place(from)))
+        throw new Error('an edge runs against the order')
+      for (const [made, values] of world) {
+        const [need] = stack(made)?.declared.needs ?? []
+        if (stack(made)?.touched?.needs?.some(({ path: to }) => !world.has(to)))
+          throw new Error(`${made} uses what is gone`)
+        const isCurrent =
+          condition(made)?.state === 'ready' && stack(made)?.declared.digest === stack(made)?.applied?.digest
+        if (need && isCurrent && values['id'] !== world.get(need.path)?.['id'])
+          throw new Error(`${made} is ready with an old output`)
+      }
+    }
+  })
   await t.notThrowsAsync(fc.assert(property, { numRuns: RUNS }))
 })
 

@@ -2,7 +2,6 @@ import { type GroupPhase, isInProgress } from '../../../core/contract/group-stat
 import type { JobProgress } from '../../../core/contract/overview-views.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
-import { groupBy } from '../../../lib/collections/group-by.ts'
 import { ALL } from './group-cases.ts'
 
 /**
@@ -14,7 +13,7 @@ export function jobsInProgress(
   reads: StateReads,
   groups: readonly GroupView[],
 ): { readonly moving: number; readonly items: readonly JobProgress[] } {
-  const byJob = groupBy(groups.flatMap(progressIn), ({ id }) => id)
+  const byJob = Map.groupBy(groups.flatMap(progressIn), ({ id }) => id)
   const items = [...byJob.values()]
     .filter(all => all.some(({ status }) => isInProgress(status)))
     .flatMap(all => all.toSorted(byRelevance).slice(0, 1))
@@ -54,7 +53,7 @@ function byRelevance(one: JobProgress, other: JobProgress): number {
 
 /** After the jobs that need a decision, the groups take turns, so that one busy group cannot hide the others. */
 function interleaved(items: readonly JobProgress[]): readonly JobProgress[] {
-  return [...groupBy(items.toSorted(byRelevance), ({ group }) => group.name).values()]
+  return [...Map.groupBy(items.toSorted(byRelevance), ({ group }) => group.name).values()]
     .flatMap(queue => queue.map((item, at) => ({ item, turn: item.status.needsPerson === true ? 0 : at })))
     .sort((one, other) => one.turn - other.turn || byRelevance(one.item, other.item))
     .map(({ item }) => item)

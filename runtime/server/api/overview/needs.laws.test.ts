@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { NEED_TONES, type NeedKind } from '../../../core/contract/need-kinds.ts'
 import { CASES_MAX, fold, ITEMS_OF_KIND_MAX } from './needs.ts'
 
@@ -8,8 +8,8 @@ const cases = fc
   .array(fc.record({ kind: fc.constantFrom(...KINDS), cause: fc.nat(6).map(String) }), { size: 'medium' })
   .map(all => all.map(one => ({ ...one, view: { name: one.cause, reason: '' } })))
 
-test('folding counts every case once, creates one item per cause, and is bounded', t => {
-  fc.assert(
+test('folding counts every case once, creates one item per cause, and is bounded', async t => {
+  await fc.assert(
     fc.property(cases, all => {
       const items = fold(all)
       for (const kind of KINDS) {

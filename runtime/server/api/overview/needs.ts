@@ -9,7 +9,6 @@ import type { UpgradeView } from '../../../core/contract/upgrade-views.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
 import type { DeploymentState } from '../../../core/contract/deployment-states.ts'
 import { NEED_TONES, type NeedKind } from '../../../core/contract/need-kinds.ts'
-import { groupBy } from '../../../lib/collections/group-by.ts'
 import { type Case, describeGroups, failingCase, groupCase, withDetails } from './group-cases.ts'
 
 /** Maximum items per kind. The last item collects all further causes. */
@@ -80,7 +79,7 @@ function mergeHeldGroups(cases: readonly Case[]): readonly Case[] {
     REJECTION_KINDS.includes(kind) && view.job !== undefined
   const rejected = new Set(cases.filter(isRejection).map(({ cause }) => cause))
   const isResult = ({ kind, cause }: Case): boolean => kind === 'group-held' && rejected.has(cause)
-  const results = groupBy(cases.filter(isResult), ({ cause }) => cause)
+  const results = Map.groupBy(cases.filter(isResult), ({ cause }) => cause)
   return cases
     .filter(one => !isResult(one))
     .map(one => {

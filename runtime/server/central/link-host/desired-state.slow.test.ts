@@ -156,7 +156,7 @@ const action = fc.oneof(
 test('on one link, a desired state never withdraws a revision that the node may already run', async t => {
   await t.notThrowsAsync(
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom('eventual', 'strong'),
         fc.array(action, { minLength: 4, maxLength: 25 }),
         async (policy, actions) => {

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import type { Leader, RecordedInput } from '../../../core/leader/leader.ts'
 import type { ActorRecord } from '../../../core/kernel/actor-record.ts'
@@ -184,7 +184,7 @@ class LivenessModel {
 
 test('a node that answers on its link is never marked as failed, and all verdicts converge', async t => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 25 }), async steps => {
+    fc.property(fc.array(step, { minLength: 5, maxLength: 25 }), async steps => {
       const model = new LivenessModel()
       for (const one of steps) await model.take(one)
       Object.assign(model, { isSlow: false, isFull: false })

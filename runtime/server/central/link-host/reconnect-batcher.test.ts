@@ -13,9 +13,9 @@ import { RECONNECT_BURST_MAX, RECONNECT_RECORD_INTERVAL_MS } from './link-host-o
 import { reportOf, settle, TestHost } from './link-host.test.kit.ts'
 import { ReconnectBatcher } from './reconnect-batcher.ts'
 
-test('every input is submitted once, in the order of its link, within one interval', t => {
+test('every input is submitted once, in the order of its link, within one interval', async t => {
   const arrivals = fc.array(fc.tuple(fc.nat(39), fc.nat(120)), { maxLength: 300, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(arrivals, sent => {
       const clock = new VirtualClock()
       const submitted: (readonly number[])[] = []

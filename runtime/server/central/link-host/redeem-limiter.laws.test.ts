@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import {
@@ -24,7 +24,7 @@ const burst = fc.record({
 test('guessing is bounded, honest clients are never rejected, and no client starves', async t => {
   let refused = 0
   await fc.assert(
-    fc.asyncProperty(fc.array(burst, { maxLength: 25 }), async bursts => {
+    fc.property(fc.array(burst, { maxLength: 25 }), async bursts => {
       const clock = new VirtualClock()
       const limiter = new RedeemLimiter(clock)
       const together = new Map<string, number>()

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { KeyringPhase } from '../../../../actors/keyring/statechart.ts'
 import { ADMIN, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { openKeyEnvelope, envelopeLabelOf } from '../../../network/links/key-envelope.ts'
@@ -87,7 +87,7 @@ const memberOf = (name: string): string => hex(new SeededRandom(name).bytes(16))
 const [OFFLINE, HOLDER] = [memberOf('away'), memberOf('keeper')]
 const keyOf = (member: string): Uint8Array => new KeyEnvelopes(SECRET, ISSUED, []).envelopesFor(member).key
 
-test('only its node can decrypt a key envelope, and any changed bit invalidates it', t => {
+test('only its node can decrypt a key envelope, and any changed bit invalidates it', async t => {
   const post = new KeyEnvelopes(SECRET, ISSUED, [OFFLINE]).envelopesFor(HOLDER)
   const [envelope] = post.parcels
   if (envelope === undefined) return t.fail()
@@ -98,7 +98,7 @@ test('only its node can decrypt a key envelope, and any changed bit invalidates 
     const changed = envelope.bytes.map((byte, index) => (index === at ? byte ^ 1 : byte))
     t.is(openKeyEnvelope(keyOf(OFFLINE), changed), undefined)
   }
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.uint8Array({ maxLength: LINK_ENVELOPE_BYTES_MAX, size: 'max' }),
       bytes => openKeyEnvelope(keyOf(OFFLINE), bytes) === undefined,

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import {
   type LivenessEvidence,
   type GossipEvidence,
@@ -52,8 +52,8 @@ const judge = (one: LivenessEvidence, nowMs = NOW_MS) => judgeLiveness(one, OPTI
 const isUp = ({ welcomedAtMs, missingSinceMs }: LinkEvidence) =>
   welcomedAtMs !== undefined && missingSinceMs === undefined
 
-test('a node with a link message after the suspicion started is alive', t => {
-  fc.assert(
+test('a node with a link message after the suspicion started is alive', async t => {
+  await fc.assert(
     fc.property(link, gossip, (one, seen) => {
       fc.pre(isUp(one) && one.lastSeenAtMs > seen.suspectedAtMs)
       t.is(judge({ link: one, gossip: seen }).to, 'alive')
@@ -62,8 +62,8 @@ test('a node with a link message after the suspicion started is alive', t => {
   )
 })
 
-test('a graceful leave applies until gossip reports a later epoch, and is then ignored', t => {
-  fc.assert(
+test('a graceful leave applies until gossip reports a later epoch, and is then ignored', async t => {
+  await fc.assert(
     fc.property(evidence, ({ link: one, gossip: seen }) => {
       fc.pre(one.gracefulLeave !== undefined)
       const verdict = judge({ link: one, gossip: seen })
@@ -76,11 +76,11 @@ test('a graceful leave applies until gossip reports a later epoch, and is then i
   )
 })
 
-test('only the link decides for a node that gossip does not know', t => {
+test('only the link decides for a node that gossip does not know', async t => {
   const lost = { welcomedAtMs: undefined, lastSeenAtMs: 0, missingSinceMs: 0, gracefulLeave: undefined }
   t.is(judge({ link: lost, gossip: undefined }, OPTIONS.offlineAfterMs - 1).to, 'suspect')
   t.is(judge({ link: lost, gossip: undefined }, OPTIONS.offlineAfterMs).to, 'offline')
-  fc.assert(
+  await fc.assert(
     fc.property(link, one => {
       const { to } = judge({ link: { ...one, gracefulLeave: undefined }, gossip: undefined })
       const missingMs = one.missingSinceMs === undefined ? undefined : NOW_MS - one.missingSinceMs
@@ -91,8 +91,8 @@ test('only the link decides for a node that gossip does not know', t => {
   )
 })
 
-test('a lost link does not override an alive status from gossip', t => {
-  fc.assert(
+test('a lost link does not override an alive status from gossip', async t => {
+  await fc.assert(
     fc.property(link, gossip, (one, seen) => {
       const verdict = judge({
         link: { ...one, gracefulLeave: undefined },
@@ -103,8 +103,8 @@ test('a lost link does not override an alive status from gossip', t => {
   )
 })
 
-test('only gossip or a long absence makes a node offline, and never while its link is active', t => {
-  fc.assert(
+test('only gossip or a long absence makes a node offline, and never while its link is active', async t => {
+  await fc.assert(
     fc.property(evidence, one => {
       if (judge(one).to !== 'offline') return
       t.true(!isUp(one.link) || one.link.lastSeenAtMs <= (one.gossip?.suspectedAtMs ?? Infinity))
@@ -114,8 +114,8 @@ test('only gossip or a long absence makes a node offline, and never while its li
   )
 })
 
-test('a verdict that is not pending does not change without new evidence', t => {
-  fc.assert(
+test('a verdict that is not pending does not change without new evidence', async t => {
+  await fc.assert(
     fc.property(evidence, fc.integer({ min: 0, max: 1_000_000 }), (one, laterMs) => {
       const now = judge(one)
       if (!now.isPending) t.is(judge(one, NOW_MS + laterMs).to, now.to)

@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { syncKeyring } from '../../../../agent/membership/gossip-host.ts'
 import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { ADMIN, declare, TestCore } from '../../../core/leader/core.test.kit.ts'
@@ -172,7 +172,7 @@ function memberOf(node: string): string {
 
 test("members can decrypt each other's packets throughout a rotation, and end with only the newest key", async t => {
   await fc.assert(
-    fc.asyncProperty(fc.integer(), fc.array(step, { maxLength: 15 }), async (seed, steps) => {
+    fc.property(fc.integer(), fc.array(step, { maxLength: 15 }), async (seed, steps) => {
       const core = await TestCore.start()
       await core.apply(declare('one'))
       await core.join('web', ...NAMES, 'gone')

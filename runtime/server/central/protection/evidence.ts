@@ -11,7 +11,6 @@ import {
   type RequestCoverage,
 } from '../../../core/contract/request-coverage.ts'
 import { LOADS, type Loads, type ServiceEvidence } from '../../../core/contract/service-evidence.ts'
-import { groupBy } from '../../../lib/collections/group-by.ts'
 
 const ROWS_MAX = 64
 const WINDOWS_PER_HOUR = 3_600_000 / (REQUEST_SLOTS_MAX * REQUEST_SLOT_MS)
@@ -27,7 +26,7 @@ export interface Service extends ServiceEvidence {
 
 /** Returns the process names that run on these nodes, sorted. */
 export function surveyServices(online: readonly SubscriptionContext[]): readonly Service[] {
-  return [...groupBy(online.flatMap(reportsOf), ({ process }) => process)]
+  return [...Map.groupBy(online.flatMap(reportsOf), ({ process }) => process)]
     .sort(([one], [other]) => (one < other ? -1 : 1))
     .map(([process, reports]) => ({
       process,
@@ -42,7 +41,7 @@ export function surveyServices(online: readonly SubscriptionContext[]): readonly
 }
 
 function reportsOf({ node, known = [] }: SubscriptionContext): readonly ServiceReport[] {
-  const running = groupBy(
+  const running = Map.groupBy(
     known.filter(({ state }) => state !== 'gone'),
     ({ process }) => process,
   )

@@ -10,7 +10,6 @@ import { policyNamed } from '../../../core/leader/prepare/versions/policy-named.
 import { declaredPolicy, groupNamed, usersOfPolicies } from '../../../core/leader/state-queries.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { chainOf } from '../../../../policies/resolve-policy.ts'
-import { groupBy } from '../../../lib/collections/group-by.ts'
 import { visibleText } from '../../../lib/text/printable-text.ts'
 import { Assessment } from './assessment.ts'
 import { type AssessedGroup, nodesText } from './group-facts.ts'
@@ -63,7 +62,7 @@ export function withProtection<Shown extends Preview>(
   const failures = assessed.flatMap(({ failures: own, ...group }) =>
     own.map(finding => ({ ...group, finding })),
   )
-  const protection = [...groupBy(failures, ({ finding }) => finding.code).values()].flatMap(
+  const protection = [...Map.groupBy(failures, ({ finding }) => finding.code).values()].flatMap(
     (same): readonly SharedFinding[] =>
       same.slice(0, 1).map(({ finding }) => ({
         ...finding,

@@ -6,7 +6,6 @@ import { isComparisonWarning } from '../../../../policies/vocabulary/comparison-
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
-import { groupBy } from '../../../lib/collections/group-by.ts'
 import { visibleText } from '../../../lib/text/printable-text.ts'
 import { GAP_REASONS } from '../../../monitoring/checks/comparison-text.ts'
 
@@ -18,12 +17,12 @@ export function comparisonNotes(view: StateView, { outcomes }: JobContext): read
       .filter(one => outcome === 'committed' || one.wave < wave || isComparisonWarning(one))
       .map(one => ({ ...one, group }))
   })
-  const bySubject = groupBy(notes, one => {
+  const bySubject = Map.groupBy(notes, one => {
     const label = isComparisonWarning(one) ? 'warning' : 'untested'
     return `${label}: ${visibleText(one.name)} ${GAP_REASONS[one.gap]}`
   })
   return [...bySubject].map(([subject, own]) => {
-    const places = [...groupBy(own, ({ group }) => group)].map(([group, all]) => {
+    const places = [...Map.groupBy(own, ({ group }) => group)].map(([group, all]) => {
       const waves = [...new Set(all.map(({ wave }) => wave))]
       return `${group} (${waves.length === 1 ? 'wave' : 'waves'} ${waves.join(', ')})`
     })

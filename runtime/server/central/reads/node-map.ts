@@ -11,7 +11,6 @@ import {
   nodeStatusOf,
   urgencyOf,
 } from '../../../core/contract/node-status.ts'
-import { groupBy } from '../../../lib/collections/group-by.ts'
 import { cohortOf, groupRecord, revisionOf, statusFacts } from './group-reads.ts'
 import { livenessOf } from './lookup.ts'
 import { evidenceOf } from './rollout-evidence.ts'
@@ -115,7 +114,7 @@ function splitIntoParts(
   cells: readonly NodeCell[],
   titleOf: (cell: NodeCell) => string,
 ): readonly NodeMapPart[] {
-  const byTitle = [...groupBy(cells, titleOf)]
+  const byTitle = [...Map.groupBy(cells, titleOf)]
   const named = byTitle
     .slice(0, MAP_PARTS_MAX - 1)
     .map(([title, own]) => partOf(title, own))
@@ -131,7 +130,7 @@ function partOf(title: string, cells: readonly NodeCell[]): NodeMapPart {
   const harmed = namesOf(cells.filter(({ isHarmed }) => isHarmed))
   return {
     title,
-    statuses: [...groupBy(cells, ({ is }) => is)].map(([is, own]) => ({ is, nodes: namesOf(own) })),
+    statuses: [...Map.groupBy(cells, ({ is }) => is)].map(([is, own]) => ({ is, nodes: namesOf(own) })),
     ...(harmed.length > 0 && { harmed }),
   }
 }

@@ -12,8 +12,8 @@ function source(items: readonly string[], newestFirst: boolean) {
 
 const same = (text: string): string => text
 
-test('stable items are returned exactly once despite inserts and removals between pages', t => {
-  fc.assert(
+test('stable items are returned exactly once despite inserts and removals between pages', async t => {
+  await fc.assert(
     fc.property(
       keys,
       keys,
@@ -52,8 +52,8 @@ test('an invalid cursor is rejected', t => {
   }
 })
 
-test('number keys sort in numeric order', t => {
-  fc.assert(
+test('number keys sort in numeric order', async t => {
+  await fc.assert(
     fc.property(fc.nat(), fc.nat(), (a, b) => {
       t.is(numberKey(a) < numberKey(b), a < b)
     }),

@@ -97,7 +97,7 @@ test('pages of any size contain every matching entry once, newest first', async 
     { requiredKeys: [] },
   )
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(entry, { maxLength: 20 }),
       filters,
       fc.integer({ min: 1, max: 7 }),

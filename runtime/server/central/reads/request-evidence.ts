@@ -1,7 +1,6 @@
 // What views report about the request checks of a policy run.
 
 import { REQUEST_WARNINGS, type RequestRecord } from '../../../../policies/vocabulary/request-record.ts'
-import { groupBy } from '../../../lib/collections/group-by.ts'
 import { policyRunAddress } from '../../../../actors/domain/addresses.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
 import type { PolicyContext } from '../../../../policies/vocabulary/context.ts'
@@ -41,7 +40,7 @@ export function requestNotes(view: StateView, { outcomes }: JobContext): readonl
   const unjudged = (hasCounts: boolean): readonly string[] =>
     runs.flatMap(({ group, requests, passed }) => {
       const all = unjudgedIn(requests).filter(one => one.hasCounts === hasCounts && one.wave <= passed)
-      return [...groupBy(all, ({ process }) => process)].map(([process, own]) => {
+      return [...Map.groupBy(all, ({ process }) => process)].map(([process, own]) => {
         const waves = `${own.length === 1 ? 'wave' : 'waves'} ${own.map(({ wave }) => wave).join(', ')}`
         return `${process && `for ${process} `}in ${group} (${waves})`
       })

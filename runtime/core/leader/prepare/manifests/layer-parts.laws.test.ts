@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Layered, layeringField, pathsFor } from '../../../../../actors/domain/layering.ts'
 import { agreeOn, changedParts, withPartsOf } from './layer-parts.ts'
 
@@ -17,8 +17,8 @@ const layers = fc
     return { sets, ...layeringField({ merge, overrides }) }
   })
 
-test('the changed parts of layers turn the earlier ones into the later ones', t => {
-  t.notThrows(() =>
+test('the changed parts of layers turn the earlier ones into the later ones', async t => {
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(layers, layers, (before, after) => {
         t.deepEqual(withPartsOf(before, after, changedParts(before, after)), after)
@@ -27,8 +27,8 @@ test('the changed parts of layers turn the earlier ones into the later ones', t 
   )
 })
 
-test('a merge has the edited parts, and otherwise the paths of its manifest', t => {
-  t.notThrows(() =>
+test('a merge has the edited parts, and otherwise the paths of its manifest', async t => {
+  await t.notThrowsAsync(
     fc.assert(
       fc.property(layers, layers, layers, (before, edited, manifest) => {
         const parts = changedParts(before, edited).filter(({ part }) => part !== 'order')

@@ -15,7 +15,6 @@ import {
   pathsFor,
 } from '../../../../../actors/domain/layering.ts'
 import type { GroupContext } from '../../../../../actors/group/context.ts'
-import { groupBy } from '../../../../lib/collections/group-by.ts'
 import { contextAt } from '../../../kernel/actor-record.ts'
 import type { StateView } from '../../../kernel/kernel-state.ts'
 import type { GroupDocument, ManifestDocument } from '../../../manifest/manifest-document.ts'
@@ -106,7 +105,7 @@ function editedLayers(subject: Subject): MergedLayers[] {
   const repeated = running.filter(one => hasValue(manifest, one))
   // A group needs a layer, so the manifest wins if it removes the last one that the edits left.
   const kept = pathsFor(withPartsOf(manifest, group, repeated)).length === 0 ? [] : repeated
-  return [...groupBy(running, ({ job }) => job)].map(([job, parts]) => {
+  return [...Map.groupBy(running, ({ job }) => job)].map(([job, parts]) => {
     const edits = parts.filter(one => kept.includes(one))
     const undone = undoneBy(view, parts)
     return undone === undefined
@@ -163,7 +162,7 @@ export function layerMergeOf(
 ): LayerMerge {
   const resumed = layers.filter(one => (decisions.get(one) ?? 'resumed') === 'resumed')
   const others = layers.filter(one => !resumed.includes(one))
-  const kept = groupBy(
+  const kept = Map.groupBy(
     others.filter(({ edits }) => edits.length > 0),
     ({ group }) => group,
   )

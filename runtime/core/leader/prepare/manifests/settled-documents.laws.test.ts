@@ -1,6 +1,6 @@
 import { deepStrictEqual, ok, strictEqual } from 'node:assert'
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { isKonorError } from '../../../../../actors/domain/errors/konor-error.ts'
 import { manifests } from '../../../../../simulations/kit/central.test.kit.ts'
 import { KINDS } from '../../../../kinds.ts'
@@ -62,7 +62,7 @@ const EACH_FIELD: Step[] = FIELDS.flatMap(flip => [{ do: 'merge', flip, options:
 
 test('an apply gives the same state with and without skipping the settled documents', async t => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 6, maxLength: 16 }), async steps => {
+    fc.property(fc.array(step, { minLength: 6, maxLength: 16 }), async steps => {
       const [fast, plain] = [await Cluster.start(true), await Cluster.start(false)]
       try {
         for (const one of steps) {
@@ -79,7 +79,6 @@ test('an apply gives the same state with and without skipping the settled docume
       numRuns: RUNS,
       seed: Number(process.env['KONOR_SEED'] ?? 1),
       examples: [[EACH_FIELD]],
-      includeErrorInReport: true,
     },
   )
 })

@@ -33,7 +33,6 @@ import { declaredSet, documentDigest } from '../versions/documents-to-changes.ts
 import { agreeAt } from '../versions/patches.ts'
 import { declaredDigest, groupDigest, policyDigest, reachedGroups } from './reviewed-state.ts'
 import type { Review, ReviewedSet } from './review.ts'
-import { groupBy } from '../../../../lib/collections/group-by.ts'
 
 export type ReviewedApply = NonNullable<PreparedApply['from']> & Pick<DeclareBody, 'job'>
 
@@ -60,7 +59,7 @@ export function reviewOf(preparation: Preparation, apply: ReviewedApply): Review
   const [declared, after] = [setsIn(apply.declared), entriesAfter(preparation, apply)]
   const delivered = apply.compiled.explanations.flatMap(one => deliveredTo(preparation, one, after))
   const own = [...declared.values()].map(one => ({ path: one.path, keys: ownKeys(preparation, apply, one) }))
-  const byPath = groupBy([...own, ...delivered.flatMap(({ set }) => set ?? [])], ({ path }) => path)
+  const byPath = Map.groupBy([...own, ...delivered.flatMap(({ set }) => set ?? [])], ({ path }) => path)
   const sets = Object.fromEntries(
     [...byPath].flatMap(([path, parts]) => {
       const keys = [...new Set(parts.flatMap(one => one.keys))].sort()

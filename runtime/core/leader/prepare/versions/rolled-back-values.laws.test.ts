@@ -1,5 +1,5 @@
 import test from 'ava'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { groupAddress, jobAddress } from '../../../../../actors/domain/addresses.ts'
 import { isKonorError } from '../../../../../actors/domain/errors/konor-error.ts'
 import { contextOf, isDone, isInState } from '../../../kernel/actor-record.ts'
@@ -39,7 +39,7 @@ type Operation = typeof operation extends fc.Arbitrary<infer One> ? One : never
 test('a value that every group has dropped reappears only on explicit request', async t => {
   await t.notThrowsAsync(
     fc.assert(
-      fc.asyncProperty(fc.array(operation, { maxLength: 30 }), async operations => {
+      fc.property(fc.array(operation, { maxLength: 30 }), async operations => {
         const { core, carryOut: perform } = await start()
         const left = new Set<string>()
         const seen = await valuesOf(core)
@@ -63,7 +63,7 @@ test('a value that every group has dropped reappears only on explicit request', 
         }
         await core.stop()
       }),
-      { numRuns: RUNS, seed: Number(process.env['KONOR_SEED'] ?? 1), includeErrorInReport: true },
+      { numRuns: RUNS, seed: Number(process.env['KONOR_SEED'] ?? 1) },
     ),
   )
 })
