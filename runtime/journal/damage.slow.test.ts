@@ -3,7 +3,7 @@ import { cp, open, readdir, readFile, rm, stat, truncate, writeFile } from 'node
 import { join } from 'node:path'
 import { isDeepStrictEqual, promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
-import { assert, asyncProperty, integer } from 'fast-check'
+import { assert, integer, property } from 'fast-check'
 import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import { nodeRandom } from '../lib/ports/node/node-random.ts'
@@ -134,7 +134,7 @@ async function fuzzDamage(
   const counts = { harmless: 0, detected: 0 }
   const copy = join(original.dataDir, '..', 'copy')
   await assert(
-    asyncProperty(integer({ min: 0, max: max - 1 }), async at => {
+    property(integer({ min: 0, max: max - 1 }), async at => {
       await rm(copy, { recursive: true, force: true })
       await cp(original.dataDir, copy, { recursive: true })
       await damage(copy, at)

@@ -78,7 +78,7 @@ test('detects a decreasing timeline, epoch or time even with a valid hash', t =>
   }
 })
 
-test('the hash covers every bit of the payload and outputs', t => {
+test('the hash covers every bit of the payload and outputs', async t => {
   const [record] = chainRecords(GENESIS, [sampleDraft(1)]) as [JournalRecord]
   const field = constantFrom<'payload' | 'outputs'>('payload', 'outputs')
   const everyBit = property(field, nat(), integer({ min: 0, max: 7 }), (field, at, bit) => {
@@ -87,5 +87,5 @@ test('the hash covers every bit of the payload and outputs', t => {
     bytes[index] = (bytes[index] ?? 0) ^ (1 << bit)
     return recordHash({ ...record, [field]: bytes }) !== record.hash
   })
-  t.notThrows(() => assert(everyBit))
+  await t.notThrowsAsync(assert(everyBit))
 })
