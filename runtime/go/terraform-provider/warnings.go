@@ -83,7 +83,7 @@ func previewConfigSet(ctx context.Context, c *cluster, wanted, prior record) ([]
 	}
 	documents := []api.Manifest{client.Document("ConfigSet", path, map[string]any{"entries": entries})}
 	var diff api.Diff
-	query := url.Values{"keepEdits": {"false"}}
+	query = url.Values{"keepEdits": {"false"}}
 	err = c.Call(ctx, client.Request{Method: http.MethodPost, Path: "/api/v1/diff", Query: query, Body: documents}, &diff)
 	return diff.Warnings, err
 }
