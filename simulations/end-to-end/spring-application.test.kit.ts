@@ -39,9 +39,10 @@ export async function buildSpringApplication(
     one => `<dependency>${coordinates(one)}</dependency>`,
   )
   const parent = coordinates(`org.springframework.boot:spring-boot-starter-parent:${boot}`)
+  const properties = '<properties><java.version>25</java.version></properties>'
   writePom(
     'app/pom.xml',
-    `<parent>${parent}<relativePath/></parent>${coordinates('demo:app:1')}<dependencies>${dependencies.join('')}</dependencies>`,
+    `<parent>${parent}<relativePath/></parent>${coordinates('demo:app:1')}${properties}<dependencies>${dependencies.join('')}</dependencies>`,
   )
   const maven = '-B -q -pl app -am -Dmdep.outputFile=libraries compile dependency:build-classpath'
   const env = { ...process.env, MAVEN_OPTS: [process.env['MAVEN_OPTS'] ?? '', ...QUICK_JVM].join(' ') }

@@ -14,7 +14,7 @@
 
   <properties>
     <module.name>io.konorkestra.openfeature</module.name>
-    <openfeature.version>1.20.0</openfeature.version>
+    <openfeature.version>1.23.0</openfeature.version>
   </properties>
 
   <dependencies>
@@ -30,25 +30,10 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
-      <groupId>dev.openfeature.contrib.providers</groupId>
-      <artifactId>flagd</artifactId>
-      <version>0.11.15</version>
+      <groupId>dev.openfeature.contrib.tools</groupId>
+      <artifactId>flagd-core</artifactId>
+      <version>3.0.0</version>
       <optional>true</optional>
-      <!-- Only the rule evaluator is used, and it needs no network. -->
-      <exclusions>
-        <exclusion>
-          <groupId>io.grpc</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.netty</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>com.google.protobuf</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
   </dependencies>
 

@@ -14,15 +14,23 @@
 
   <properties>
     <module.name>io.konorkestra.spring</module.name>
-    <!-- The oldest that it works with; -Dspring-boot.version=4.2.0 tries a newer one. -->
+    <!-- The oldest that it works with; -Dspring-boot.version=4.2.1 tries a newer one. -->
     <spring-boot.version>3.5.16</spring-boot.version>
     <!-- Health has moved in 4: each application brings one of the two, and this is compiled with both. -->
     <health-of-boot-3.version>3.5.16</health-of-boot-3.version>
-    <health-of-boot-4.version>4.0.0</health-of-boot-4.version>
+    <health-of-boot-4.version>4.2.1</health-of-boot-4.version>
   </properties>
 
   <dependencyManagement>
     <dependencies>
+      <!-- The first import wins, so Spring Boot does not select an older JUnit. -->
+      <dependency>
+        <groupId>org.junit</groupId>
+        <artifactId>junit-bom</artifactId>
+        <version>${junit.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
@@ -105,6 +113,12 @@
       <artifactId>reactor-core</artifactId>
       <scope>provided</scope>
     </dependency>
+    <!-- The tests use Jackson 2, which the web starter of Spring Boot 4 does not include. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter-web</artifactId>
@@ -149,6 +163,11 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <!-- The JVM warns when Netty uses sun.misc.Unsafe or loads native code. -->
+          <systemPropertyVariables>
+            <io.netty.noUnsafe>true</io.netty.noUnsafe>
+            <io.netty.transport.noNative>true</io.netty.transport.noNative>
+          </systemPropertyVariables>
           <!-- An application has one of the two. -->
           <classpathDependencyExcludes>
             <classpathDependencyExclude>org.springframework.boot:spring-boot-health</classpathDependencyExclude>

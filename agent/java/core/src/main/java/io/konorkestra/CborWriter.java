@@ -30,17 +30,19 @@ final class CborWriter {
 
   private void item(Object value, int depth) throws IOException {
     if (depth > CborReader.DEPTH_MAX) throw new IllegalArgumentException("a value that is nested too deeply");
-    if (value == null) out.write(0xf6);
-    else if (value instanceof Boolean yes) out.write(yes ? 0xf5 : 0xf4);
-    else if (value instanceof String text) text(text);
-    else if (value instanceof Double || value instanceof Float) fraction(((Number) value).doubleValue());
-    else if (value instanceof Integer || value instanceof Long || value instanceof Short)
-      whole(((Number) value).longValue());
-    else if (value instanceof List<?> list) {
-      head(4, list.size());
-      for (Object member : list) item(member, depth + 1);
-    } else if (value instanceof Map<?, ?> map) map(map, depth);
-    else throw new IllegalArgumentException(value.getClass().getName() + " is not a supported value type");
+    switch (value) {
+      case null -> out.write(0xf6);
+      case Boolean yes -> out.write(yes ? 0xf5 : 0xf4);
+      case String text -> text(text);
+      case Double _, Float _ -> fraction(((Number) value).doubleValue());
+      case Integer _, Long _, Short _ -> whole(((Number) value).longValue());
+      case List<?> list -> {
+        head(4, list.size());
+        for (Object member : list) item(member, depth + 1);
+      }
+      case Map<?, ?> map -> map(map, depth);
+      default -> throw new IllegalArgumentException(value.getClass().getName() + " is not a supported value type");
+    }
   }
 
   private void map(Map<?, ?> map, int depth) throws IOException {

@@ -20,25 +20,30 @@ final class DeterministicCbor {
   }
 
   private void item(Object value) {
-    if (value == null) out.write(0xf6);
-    else if (value instanceof Boolean yes) out.write(yes ? 0xf5 : 0xf4);
-    else if (value instanceof Number number) number(number.doubleValue());
-    else if (value instanceof String text) {
-      byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
-      head(3, utf8.length);
-      out.writeBytes(utf8);
-    } else if (value instanceof List<?> list) {
-      head(4, list.size());
-      list.forEach(this::item);
-    } else if (value instanceof Map<?, ?> map) {
-      Map<byte[], Object> sorted = new TreeMap<>(Arrays::compareUnsigned);
-      map.forEach((key, member) -> sorted.put(encode(key), member));
-      head(5, sorted.size());
-      sorted.forEach((key, member) -> {
-        out.writeBytes(key);
-        item(member);
-      });
-    } else throw new IllegalArgumentException(value.getClass().getName() + " is not a supported bucketing value");
+    switch (value) {
+      case null -> out.write(0xf6);
+      case Boolean yes -> out.write(yes ? 0xf5 : 0xf4);
+      case Number number -> number(number.doubleValue());
+      case String text -> {
+        byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
+        head(3, utf8.length);
+        out.writeBytes(utf8);
+      }
+      case List<?> list -> {
+        head(4, list.size());
+        list.forEach(this::item);
+      }
+      case Map<?, ?> map -> {
+        Map<byte[], Object> sorted = new TreeMap<>(Arrays::compareUnsigned);
+        map.forEach((key, member) -> sorted.put(encode(key), member));
+        head(5, sorted.size());
+        sorted.forEach((key, member) -> {
+          out.writeBytes(key);
+          item(member);
+        });
+      }
+      default -> throw new IllegalArgumentException(value.getClass().getName() + " is not a supported bucketing value");
+    }
   }
 
   private void number(double value) {

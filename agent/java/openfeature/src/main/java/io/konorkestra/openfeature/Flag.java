@@ -57,11 +57,14 @@ final class Flag {
 
   void describe(ImmutableMetadataBuilder builder) {
     metadata.forEach((name, value) -> {
-      if (value instanceof String text) builder.addString(name.toString(), text);
-      else if (value instanceof Boolean yes) builder.addBoolean(name.toString(), yes);
-      else if (value instanceof Integer whole) builder.addInteger(name.toString(), whole);
-      else if (value instanceof Long whole) builder.addLong(name.toString(), whole);
-      else if (value instanceof Double number) builder.addDouble(name.toString(), number);
+      switch (value) {
+        case String text -> builder.addString(name.toString(), text);
+        case Boolean yes -> builder.addBoolean(name.toString(), yes);
+        case Integer whole -> builder.addInteger(name.toString(), whole);
+        case Long whole -> builder.addLong(name.toString(), whole);
+        case Double number -> builder.addDouble(name.toString(), number);
+        case null, default -> {}
+      }
     });
   }
 

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.commons.codec.digest.MurmurHash3;
 
-/** The {@code fractional} operation with the buckets of current flagd. The Java library still has older buckets. */
+/** The {@code fractional} operation with flagd's buckets, which do not depend on the library's version. */
 final class Fractional {
   private Fractional() {}
 

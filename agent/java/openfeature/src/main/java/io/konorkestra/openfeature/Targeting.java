@@ -9,9 +9,9 @@ import java.util.Map;
 
 /** One targeting rule. It needs flagd's optional library. */
 final class Targeting {
-  static final String LIBRARY = "dev.openfeature.contrib.providers:flagd:0.11.15";
+  static final String LIBRARY = "dev.openfeature.contrib.tools:flagd-core:3.0.0";
   static final boolean IS_INSTALLED =
-      Targeting.class.getResource("/dev/openfeature/contrib/providers/flagd/FlagdProvider.class") != null;
+      Targeting.class.getResource("/dev/openfeature/contrib/tools/flagd/core/FlagdCore.class") != null;
   /** Whether the library puts a known user into flagd's bucket, which is one of a million. */
   static final boolean IS_COMPATIBLE = probe();
 

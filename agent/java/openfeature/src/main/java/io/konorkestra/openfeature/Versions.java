@@ -36,7 +36,7 @@ final class Versions {
   /** The library's class is not public. */
   private static PreEvaluatedArgumentsExpression load() {
     try {
-      var constructor = Class.forName("dev.openfeature.contrib.providers.flagd.resolver.process.targeting.SemVer")
+      var constructor = Class.forName("dev.openfeature.contrib.tools.flagd.core.targeting.SemVer")
           .getDeclaredConstructor();
       constructor.setAccessible(true);
       return (PreEvaluatedArgumentsExpression) constructor.newInstance();

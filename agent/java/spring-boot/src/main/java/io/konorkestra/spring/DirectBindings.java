@@ -69,12 +69,12 @@ final class DirectBindings {
     if (StackWalker.getInstance().walk(all -> all.limit(LOOKUP_FRAMES_MAX).noneMatch(DirectBindings::isBinding))) return null;
     List<StackFrame> stack = StackWalker.getInstance().walk(all -> all.limit(FRAMES_MAX).toList());
     List<StackFrame> binding = stack.stream().filter(DirectBindings::isBinding).toList();
-    if (binding.get(0).getClassName().endsWith("PlaceholdersResolver")) return null;
-    int callerIndex = stack.indexOf(binding.get(binding.size() - 1)) + 1;
+    if (binding.getFirst().getClassName().endsWith("PlaceholdersResolver")) return null;
+    int callerIndex = stack.indexOf(binding.getLast()) + 1;
     if (callerIndex == stack.size() || stack.get(callerIndex).getClassName().endsWith(".ConfigurationPropertiesBinder")) return null;
 
     long objects = binding.stream().filter(frame -> frame.getMethodName().equals("bindDataObject")).count();
-    return new Read(stack.get(callerIndex).toString(), objects, binding.get(0).getClassName().equals(BINDING + "MapBinder"), isPath);
+    return new Read(stack.get(callerIndex).toString(), objects, binding.getFirst().getClassName().equals(BINDING + "MapBinder"), isPath);
   }
 
   /** A Binder looks up {@code client-id} for a key that is written as {@code clientId} or {@code client_id}. */

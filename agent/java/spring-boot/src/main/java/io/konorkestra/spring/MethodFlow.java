@@ -123,7 +123,7 @@ final class MethodFlow extends OperandStack {
       conditions.add(tested.size() == 1 ? tested.get(0) : Operand.of(tested));
     } else if (top() != null && !conditions.isEmpty()) {
       // The result of `a ? b : c` depends on a.
-      Operand chosen = Operand.of(List.of(conditions.get(conditions.size() - 1)));
+      Operand chosen = Operand.of(List.of(conditions.getLast()));
       push(Operand.either(pop(1).get(0), chosen), 1);
     }
     if (labels.containsKey(target)) closeLoop(labels.get(target));

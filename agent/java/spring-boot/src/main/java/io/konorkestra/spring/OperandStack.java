@@ -55,7 +55,7 @@ abstract class OperandStack extends MethodVisitor implements Opcodes {
 
   /** Returns null if the stack is empty. */
   Operand top() {
-    return stack.isEmpty() ? null : stack.get(stack.size() - 1);
+    return stack.isEmpty() ? null : stack.getLast();
   }
 
   void jump(Label target, boolean isAlways) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.konorkestra.TestKonor;
 import java.net.MalformedURLException;
+import java.net.URI;
 import java.net.URL;
 import java.util.HashMap;
 import java.util.List;
@@ -31,7 +32,8 @@ final class TestApplication {
         URL found = super.getResource(name);
         try {
           // The same file under another root.
-          return name.contains("/unscanned/") ? new URL(found.toString().replace("/test-classes/", "/test-classes//")) : found;
+          if (!name.contains("/unscanned/")) return found;
+          return URI.create(found.toString().replace("/test-classes/", "/test-classes//")).toURL();
         } catch (MalformedURLException impossible) {
           throw new AssertionError(impossible);
         }
