@@ -26,7 +26,7 @@ install_tools() {
   [ "${1:-}" = full ] || return 0
   install_conda full kubernetes-node=1.34 coredns &&
     install_debian conntrack containerd containernetworking-plugins debootstrap rpm runc \
-      serf systemd-container uwsgi-plugin-python3
+      serf systemd-container
 }
 
 install_bench_tools() {

@@ -8,7 +8,7 @@ import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
 import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { testWith, testWithout } from '../../simulations/kit/test-with.test.kit.ts'
+import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import { serveGroups } from '../socket/serve-groups.test.kit.ts'
 
 const run = promisify(execFile)
@@ -26,7 +26,6 @@ const failure = await run('python3', [
 ]).then(() => undefined, String)
 const declare =
   failure === undefined ? test : testWithout(`Servers for Python cannot be installed here: ${failure}`)
-const testWithUwsgi = testWith('uwsgi_python3')
 
 const SHOP = `
 import os
@@ -88,39 +87,6 @@ for (const [name, command] of Object.entries(SERVERS))
     const end = groups.events.findLast(({ instance }) => instance === worker?.instance)
     t.is(end?.what, 'bye')
   })
-
-testWithUwsgi(
-  'uWSGI without threads replaces a worker after a change has reached the master',
-  async (t, uwsgi) => {
-    const { path, groups } = await serveGroups(t)
-    groups.activate('g', { seats: 10 })
-    const cwd = tempDir(t)
-    writeFileSync(join(cwd, 'shop.py'), SHOP)
-    const address = `127.0.0.1:${await freePort()}`
-    const flags = ['--master', '--die-on-term', '--module', 'shop:app', '--http-socket', address]
-    const env = { ...environment(path, cwd), PYTHONDONTWRITEBYTECODE: '1' }
-    const server = new ChildProgram(t, 'sh', ['-c', 'exec "$@" </dev/null', 'sh', uwsgi, ...flags], {
-      cwd,
-      env,
-    })
-    const ask = (page: string): Promise<string> =>
-      fetch(`http://${address}/${page}`, { signal: AbortSignal.timeout(5_000) }).then(
-        answer => answer.text(),
-        String,
-      )
-    const serves = (seats: number): Promise<unknown> =>
-      server.waitUntil(`it serves ${seats}`, async () => (await ask('')).startsWith(`${seats} `))
-    await serves(10)
-    groups.activate('g', { seats: 11 })
-    await serves(11)
-    const first = await ask('pid')
-    process.kill(Number(first), 'SIGKILL')
-    await serves(11)
-    t.not(await ask('pid'), first)
-    server.signal('SIGTERM')
-    await pollUntil('the server ended', () => !server.running)
-  },
-)
 
 declare('the package passes mypy, pyright and its tests with all optional dependencies', async t => {
   const python = (...args: string[]): Promise<unknown> =>

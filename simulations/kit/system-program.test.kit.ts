@@ -30,7 +30,6 @@ const PROGRAMS = {
   'redis-server': 'https://redis.io/downloads',
   serf: 'https://github.com/hashicorp/serf',
   sshd: 'https://www.openssh.com',
-  uwsgi_python3: 'https://uwsgi-docs.readthedocs.io',
   vault: 'https://developer.hashicorp.com/vault/install',
   wrk: 'https://github.com/wg/wrk',
 } as const

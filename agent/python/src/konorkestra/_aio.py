@@ -1,7 +1,5 @@
 """The client for asyncio. Snapshots change between two steps of the event loop, never within one."""
 
-from __future__ import annotations
-
 import asyncio
 import inspect
 from collections.abc import Callable, Generator
@@ -22,7 +20,7 @@ from ._core import Host, Job
 from ._errors import KonorError
 from ._feed import BYE_S
 from ._fork_safety import pauses_until
-from ._lives import new_mark, why_threads_sleep
+from ._lives import THREADS_SLEPT, new_mark
 from ._secrets import SecretResolver, Secrets
 from ._snapshot import Snapshot
 
@@ -100,7 +98,7 @@ class Konor(Client):
         self._feed.say_bye()
         try:
             await asyncio.wait_for(self._finished.wait(), BYE_S)
-        except asyncio.TimeoutError:
+        except TimeoutError:
             pass
         self._feed.break_off()
 
@@ -110,11 +108,11 @@ class Konor(Client):
         try:
             try:
                 await asyncio.wait_for(self._settled.wait(), self._options.connect_timeout)
-            except asyncio.TimeoutError:
+            except TimeoutError:
                 await asyncio.wait_for(self._settled.wait(), self._resolving_s())
             for pause_s in pauses_until(lambda: self._feed is None or self._feed.is_blocked):
                 await asyncio.sleep(pause_s)
-        except asyncio.TimeoutError:
+        except TimeoutError:
             pass
         except asyncio.CancelledError:
             await self.close()
@@ -142,7 +140,7 @@ class Konor(Client):
                 self._heard()
 
         host = Host(self._acknowledge, lambda state: post(self._show, state), lambda: post(self._call))
-        self._begin(self._options, host, parted, lambda: post(self._tell_asleep, why_threads_sleep()))
+        self._begin(self._options, host, parted, lambda: post(self._tell_asleep, THREADS_SLEPT))
         if self._feed is not None:
             self._feed.start()
 

@@ -1,7 +1,5 @@
 """What the clients for asyncio and for threads have in common: reading, and life across a fork."""
 
-from __future__ import annotations
-
 import logging
 import mmap
 import os
@@ -17,8 +15,7 @@ from ._core import Core, Host, Job, Outcome
 from ._errors import DoesNotFit, KonorError, Refused
 from ._feed import BYE_S, Address, Feed
 from ._health import unhealthy_reason
-from ._fork_safety import is_master_without_threads
-from ._lives import new_mark, watch_life, why_threads_sleep
+from ._lives import THREADS_SLEPT, new_mark, watch_life
 from ._requests import RequestCounts, seconds_of
 from ._route_names import RouteName, given_route
 from ._secrets import RESOLVE_S, UNRESOLVED, Secrets
@@ -108,7 +105,7 @@ class Client:
         if self._here[0]:
             if feed.is_current:
                 return snapshot
-            self._tell_asleep(why_threads_sleep())
+            self._tell_asleep(THREADS_SLEPT)
         return self._grown_old(snapshot, feed)
 
     @overload
@@ -387,8 +384,6 @@ class Client:
     def _join(self) -> None:
         """Makes a forked child a process of its own, where it can be one. Until then it reads what it was born with."""
         lock = self._joining.setdefault(os.getpid(), new_lock())
-        if is_master_without_threads():
-            return
         # While another thread is at it this one goes on: a greenlet that waited here would wait for ever.
         if self._feed is None or time.monotonic() < self._joins_at or not lock.acquire(blocking=False):
             return

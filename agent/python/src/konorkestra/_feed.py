@@ -1,7 +1,5 @@
 """Keeps a core fed from the agent: connects, says hello, takes events in order, and begins again after a loss."""
 
-from __future__ import annotations
-
 import hashlib
 import logging
 import os
@@ -18,7 +16,6 @@ from ._errors import KonorError
 from ._health import status_fields
 from ._held import HeldBundle, bundle_in_state, held_bundle
 from ._layered import LayeredValues
-from ._lives import has_idle_threads
 from ._measured import Measurements
 from ._order import in_written_order
 from ._requests import RequestCounts
@@ -98,14 +95,10 @@ class Feed:
         self._passive: tuple[Connection, Fields] | None = None
         """The last `applied` acknowledgement and its connection, if it was sent as `passive`."""
         self._acknowledging = new_lock()
-        self._is_idle = has_idle_threads()
-        """Then a rollout must not wait for its word, which comes with the next request: it only looks on, and says why."""
 
     @property
     def is_current(self) -> bool:
         """Whether what the core holds is known to be what the agent serves."""
-        if self._is_idle and (connection := self._connection) is not None and connection.has_unread:
-            return False
         return time.monotonic() - self.ran_at < ASLEEP_S
 
     @property
@@ -125,7 +118,7 @@ class Feed:
                 self._secrets.note_outcome(held.digest, outcome.reason is None)
             outcome = replace(outcome, reason=outcome.reason and self._secrets.mask(outcome.reason))
         connection = self._connection
-        if connection is None or self._is_idle:
+        if connection is None:
             return
         verdict: Fields = {"outcome": "ok"}
         if outcome.reason is not None:
@@ -167,8 +160,7 @@ class Feed:
 
     def _send_health(self) -> None:
         connection = self._connection
-        # An observer is not registered, so it has no status.
-        if connection is None or connection is not self._greeted or self._is_idle:
+        if connection is None or connection is not self._greeted:
             return
         # Repeats if another thread changed the health meanwhile, so that the last request has the last value.
         while True:
@@ -269,8 +261,6 @@ class Feed:
     def _hello(self, connection: Connection) -> None:
         group, held = self._address.group, self._core.snapshot.activation
         item: Fields = {"group": group, "activation": held} if held > 0 else {"group": group}
-        if self._is_idle:
-            item |= {"observe": True, "stale": True}
         answer = connection.call(
             "hello",
             protocol=[1, 1],
@@ -318,8 +308,6 @@ class Feed:
             # What hello told of was replaced before it was fetched: then this is the first that the program meets.
             if snapshot is not None and not self._core.given_out:
                 self._meet(snapshot, True)
-            elif snapshot is not None and self._is_idle:
-                self._core.meet(snapshot, False)
             elif snapshot is not None:
                 self._core.change(snapshot)
         elif name == "prepare":

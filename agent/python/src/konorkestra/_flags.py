@@ -1,7 +1,5 @@
 """Evaluates `$flag` entries with flagd's library, which is optional."""
 
-from __future__ import annotations
-
 import json
 import math
 import re

@@ -6,15 +6,8 @@ at that moment, the child waits forever for a thread that it does not have. Serv
 program, so `connect` returns only when the SDK's threads are blocked in system calls.
 """
 
-from __future__ import annotations
-
-import os
-import sys
 import time
 from collections.abc import Callable, Iterator
-from typing import Any
-
-from ._lives import has_idle_threads
 
 POLL_S = 0.001
 WAIT_MAX_S = 1.0
@@ -31,12 +24,3 @@ def pauses_until(is_quiet: Callable[[], bool]) -> Iterator[float]:
         yield POLL_S
         if was_quiet and is_quiet():
             return
-
-
-def is_master_without_threads() -> bool:
-    """
-    Whether this is the master of a uWSGI that runs without `--enable-threads`. It never releases the lock after
-    loading the program. A thread that wakes there requests the lock forever, and every worker forked afterwards hangs.
-    """
-    uwsgi: Any = sys.modules.get("uwsgi")
-    return has_idle_threads() and uwsgi.masterpid() == os.getpid()

@@ -1,7 +1,5 @@
 """The health that a process reports about itself."""
 
-from __future__ import annotations
-
 from ._core import REASON_LENGTH_MAX
 
 

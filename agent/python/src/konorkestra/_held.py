@@ -1,7 +1,5 @@
 """The bundle that a client last received, and the application of the socket protocol's deltas to it."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -49,7 +47,7 @@ def bundle_in_state(state: Mapping[str, Any], held: HeldBundle | None) -> HeldBu
         return None
     try:
         return _patched(held, delta["steps"], delta.get("checksum"), digest)
-    except (KeyError, TypeError, ValueError):
+    except KeyError, TypeError, ValueError:
         return None
 
 

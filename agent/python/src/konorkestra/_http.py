@@ -1,7 +1,5 @@
 """What the WSGI and ASGI middleware share: which requests count, and when one fails."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Iterable
 

@@ -1,7 +1,5 @@
 """Immutable values: a base that revisions share, and an overlay of the keys that were edited since."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Where the life of a process begins and ends: forks, also those that Python is not told of, and exits."""
 
-from __future__ import annotations
-
 import atexit
 import builtins
 import functools
@@ -25,6 +23,8 @@ class Living(Protocol):
     def _after_fork(self) -> None: ...
     def _leave(self) -> bool: ...
 
+
+THREADS_SLEPT = "Python's threads were blocked, or the process was suspended"
 
 _clients: weakref.WeakSet[Living] = weakref.WeakSet()
 
@@ -50,18 +50,6 @@ def new_mark() -> bytearray | mmap.mmap:
             page.close()
     mark[0] = 1
     return mark
-
-
-def has_idle_threads() -> bool:
-    """Whether threads run only while the process answers a request."""
-    return not getattr(sys.modules.get("uwsgi"), "has_threads", True)
-
-
-def why_threads_sleep() -> str:
-    """What to configure where a thread of this process does not run when it should."""
-    if has_idle_threads():
-        return "threads do not run between requests: start uWSGI with --enable-threads"
-    return "Python's threads were blocked, or the process was suspended"
 
 
 def _notice_fork() -> None:

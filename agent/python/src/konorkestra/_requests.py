@@ -1,7 +1,5 @@
 """The requests of each revision since the agent last asked."""
 
-from __future__ import annotations
-
 import math
 from datetime import timedelta
 from typing import Any

@@ -1,7 +1,5 @@
 """Tracks the keys whose served value differs from the one that the process uses until it restarts."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Any
 

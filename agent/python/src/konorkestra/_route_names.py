@@ -1,7 +1,5 @@
 """Names the route of a request, by the rules under "Routes" in `docs/reference/socket-protocol.md`."""
 
-from __future__ import annotations
-
 import re
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """The type conversions of flagd's rule engine. A missing attribute is `None`, and every number is a float."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Mapping

@@ -5,8 +5,6 @@ The JsonLogic engine of flagd's Python library converts types differently. `agen
 languages with flagd.
 """
 
-from __future__ import annotations
-
 import math
 import operator
 from collections.abc import Callable, Mapping
@@ -226,8 +224,8 @@ _OPERATIONS: dict[str, Any] = {
     "!=": lambda _, a, b: not is_equal(a, b),
     "===": lambda _, a, b: _is_same(a, b),
     "!==": lambda _, a, b: not _is_same(a, b),
-    "<": lambda _, *args: all(map(is_less, args, args[1:])),
-    "<=": lambda _, *args: all(map(_is_at_most, args, args[1:])),
+    "<": lambda _, *args: all(map(is_less, args, args[1:], strict=False)),
+    "<=": lambda _, *args: all(map(_is_at_most, args, args[1:], strict=False)),
     ">": lambda _, a, b: is_less(b, a),
     ">=": lambda _, a, b: _is_at_most(b, a),
     "+": lambda _, *args: reduce(operator.add, map(number_of, args), 0.0),

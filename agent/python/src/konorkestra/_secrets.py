@@ -1,7 +1,5 @@
 """Replaces `{ $secret: REFERENCE }` by its value, and masks those values in rejection reasons."""
 
-from __future__ import annotations
-
 import base64
 import json
 import re

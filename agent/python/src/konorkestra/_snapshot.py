@@ -1,11 +1,9 @@
 """What a process holds of its group, and what changed in it."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, fields, replace
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 
 from ._binding import bound
@@ -90,13 +88,13 @@ def aged(snapshot: Snapshot, since: datetime | None) -> Snapshot:
 
 
 def now() -> datetime:
-    return datetime.now(timezone.utc)
+    return datetime.now(UTC)
 
 
 def moment(since_ms: object) -> datetime:
     """As the agent tells it; now, where it tells nothing that a clock could show."""
     try:
-        return datetime.fromtimestamp(float(str(since_ms)) / 1000, timezone.utc)
+        return datetime.fromtimestamp(float(str(since_ms)) / 1000, UTC)
     except (ValueError, OverflowError, OSError):
         return now()
 

@@ -1,7 +1,5 @@
 """Finds a request's template in Flask, Starlette, FastAPI or Django. Uses a framework only if the program loaded it."""
 
-from __future__ import annotations
-
 import re
 import sys
 from collections.abc import Callable, Iterable, Mapping

@@ -1,7 +1,5 @@
 """Counts the HTTP requests of an ASGI application, for a policy that watches requests."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from contextlib import suppress

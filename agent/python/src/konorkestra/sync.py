@@ -1,9 +1,6 @@
 """The client for programs with threads, and for those with one: Django, Flask, Celery, scripts."""
 
-from __future__ import annotations
-
 import sys
-import threading
 import time
 from types import TracebackType
 
@@ -19,8 +16,8 @@ from ._client import (
 from ._core import Core, Host, Job
 from ._errors import KonorError
 from ._feed import BYE_S
-from ._fork_safety import is_master_without_threads, pauses_until
-from ._lives import new_mark, why_threads_sleep
+from ._fork_safety import pauses_until
+from ._lives import THREADS_SLEPT, new_mark
 from ._secrets import SecretResolver, Secrets
 from ._snapshot import Snapshot
 from ._threads import Bell, Gate, is_patched, start_program_thread, start_thread
@@ -87,24 +84,12 @@ class Konor(Client):
             self.close()
             raise refusal
         self._core.give_out()
-        if is_master_without_threads():
-            self._stop_until_fork()
-        else:
-            for pause_s in pauses_until(self._are_threads_blocked):
-                time.sleep(pause_s)
+        for pause_s in pauses_until(self._are_threads_blocked):
+            time.sleep(pause_s)
 
     def _are_threads_blocked(self) -> bool:
         # A greenlet does not compete for the interpreter lock.
         return (self._feed is None or self._feed.is_blocked) and (is_patched() or self._work.is_blocked)
-
-    def _stop_until_fork(self) -> None:
-        """Ends the threads and keeps the values. Each forked worker starts threads of its own."""
-        self.close()
-        for thread in threading.enumerate():
-            if thread.name in ("konor-listeners", f"konor-{self._options.address.group}"):
-                thread.join(BYE_S)
-        self._closed = False
-        self._here = b"\0"
 
     def _run(self) -> None:
         work = self._work = _Work()
@@ -131,7 +116,7 @@ class Konor(Client):
                 core.conclude(job, self._objection(job))
             self._tell_stale()
             if work.has_slept:
-                self._tell_asleep(why_threads_sleep())
+                self._tell_asleep(THREADS_SLEPT)
             bell.wait()
         bell.close()
         work.is_done = True

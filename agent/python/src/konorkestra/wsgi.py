@@ -1,7 +1,5 @@
 """Counts the requests of a WSGI application, for a policy that watches requests."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Sized
 from typing import Any, cast
 
