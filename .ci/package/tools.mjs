@@ -12,13 +12,13 @@ const SOURCES = {
   gcc: 'the Debian packages gcc and libc6-dev',
   'apt-get': 'the Debian package apt',
   'apt-cache': 'the Debian package apt',
-  python3: 'the Debian package python3-venv',
-  mvn: 'the Debian package maven',
-  javac: 'a JDK 17 or later',
+  python3: 'Python 3.15 or later, with its venv module',
+  mvn: 'Maven 3.10 or later',
+  javac: 'a JDK 25 or later',
   helm: 'Helm 3 or 4',
-  go: 'Go 1.26',
+  go: 'Go 1.27',
 }
-/** Debian's python3 needs an extra package to create a virtual environment. */
+/** Some distributions ship python3 without the module that a virtual environment needs. */
 const PROBES = { python3: ['-c', 'import ensurepip'], go: ['version'], helm: ['version'] }
 
 /** The architecture name that Debian and container images use. */

@@ -38,16 +38,27 @@ jobs:
       - run: |
           chown -R root: .
           apt-get -qq update
-          apt-get -qq install --yes --no-install-recommends default-jdk-headless maven python3-venv
       # The test of trusted publishing needs it.
       - run: npm install --global npm@11
       - uses: actions/setup-go@v5
         with:
           go-version-file: runtime/go/terraform-provider/go.mod
           cache-dependency-path: '**/go.sum'
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
+      # The builds of actions/setup-python need Ubuntu's C library.
       - uses: mamba-org/setup-micromamba@v2
+        id: python
         with:
           init-shell: none
+          environment-name: python
+          create-args: python=3.15 pip
+      - run: ln -s "${{ steps.python.outputs.environment-path }}/bin/python3" /usr/local/bin/python3
       - if: github.event_name == 'push' || github.event_name == 'pull_request'
         run: bash .ci/run --shard ${{ matrix.shard }}
       - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -40,16 +40,31 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           # go.mod would select the oldest patch release.
-          go-version: '1.26'
+          go-version: '1.27'
           check-latest: true
           cache: false
       - if: matrix.kinds == ''
+        uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - if: matrix.kinds == ''
+        uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
+      # The builds of actions/setup-python need Ubuntu's C library.
+      - if: matrix.kinds == ''
         uses: mamba-org/setup-micromamba@v2
+        id: python
         with:
           init-shell: none
+          environment-name: python
+          create-args: python=3.15 pip
+      - if: matrix.kinds == ''
+        run: ln -s "${{ steps.python.outputs.environment-path }}/bin/python3" /usr/local/bin/python3
       - if: matrix.kinds == ''
         run: |
-          apt-get -qq install --yes --no-install-recommends default-jdk-headless maven python3-venv zip
+          apt-get -qq install --yes --no-install-recommends zip
           source .ci/tools.sh
           install_release_tools
       - run: npm ci --no-audit --no-fund
