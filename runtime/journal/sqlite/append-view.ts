@@ -1,13 +1,7 @@
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { JournalRecord } from '../journal.ts'
 import type { DeltaChain } from './delta-chain.ts'
-import {
-  bindable,
-  type Connection,
-  digestBytes,
-  type PreparedStatement,
-  type SqlValue,
-} from './connection.ts'
+import { type Connection, digestBytes, type PreparedStatement, type SqlValue } from './connection.ts'
 
 /** The blob at `index` of a delta chain. */
 export interface BlobRow {
@@ -22,6 +16,9 @@ export interface BlobRow {
 
 /** A statement retains its last bound values, so one with more bytes than this is not cached. */
 const CACHED_BYTES_MAX = 1024 * 1024
+
+/** The values of a record row that a statement skips. */
+const UNUSED_ROW: readonly SqlValue[] = Array.from({ length: 9 }, () => null)
 
 const BASE_MISMATCH = 'a base is not stored as it was'
 /** A row references its base by digest, because the base may get its key in the same statement. */
@@ -75,21 +72,11 @@ export class AppendView {
     const values: SqlValue[] = [places, bytes]
     let sizeBytes = bytes.length
     for (const { seq, id, timeline, epoch, timeMs, wallMs, payload, outputs, hash } of records) {
-      values.push(
-        seq,
-        id,
-        timeline,
-        epoch,
-        timeMs,
-        wallMs,
-        bindable(payload),
-        bindable(outputs),
-        digestBytes(hash),
-      )
+      values.push(seq, id, timeline, epoch, timeMs, wallMs, payload, outputs, digestBytes(hash))
       sizeBytes += payload.length + outputs.length
     }
-    // The client binds null to the parameters of unused rows.
     const capacity = 2 ** Math.ceil(Math.log2(Math.max(1, records.length)))
+    for (let unused = records.length; unused < capacity; unused++) values.push(...UNUSED_ROW)
     if (sizeBytes > CACHED_BYTES_MAX) return this.#connection.run(insertSql(capacity), values)
     const statement = this.#statements.get(capacity) ?? (await this.#connection.prepare(insertSql(capacity)))
     this.#statements.set(capacity, statement)
@@ -125,7 +112,7 @@ function joined(blobs: readonly BlobRow[]): { readonly places: string; readonly 
 }
 
 function insertSql(records: number): string {
-  const rows = Array.from({ length: records }, () => '(?, ?, ?, ?, ?, ?, ?, ?, ?)').join(', ')
+  const rows = Array.from({ length: records }, () => `(${UNUSED_ROW.map(() => '?').join(', ')})`).join(', ')
   return `
     WITH place (named_seq, at, size, form) AS MATERIALIZED
       (SELECT value ->> 0, value ->> 1, value ->> 2, value ->> 3 FROM json_each(?1))

@@ -41,6 +41,8 @@ export class Connection {
     const name = reading === undefined ? file : `${pathToFileURL(file).href}${READ_MODES[reading]}`
     return call(`open ${file}`, done => {
       const database = new sqlite3.Database(name, mode, error => done(error, new Connection(database)))
+      // Damage can produce a huge integer. `numberIn` must report it, and not the client as a failed read.
+      database.configure('integerMode', 'mixed')
     })
   }
 
@@ -50,11 +52,11 @@ export class Connection {
   }
 
   run(sql: string, values: readonly SqlValue[] = []): Promise<void> {
-    return call(sql, done => this.#database.run(sql, values.map(bindable), done))
+    return call(sql, done => this.#database.run(sql, values as SqlValue[], error => done(error)))
   }
 
   all(sql: string, values: readonly SqlValue[] = []): Promise<SqlRow[]> {
-    return call(sql, done => this.#database.all<SqlRow>(sql, values.map(bindable), done))
+    return call(sql, done => this.#database.all<SqlRow>(sql, values as SqlValue[], done))
   }
 
   async get(sql: string, values: readonly SqlValue[] = []): Promise<SqlRow | undefined> {
@@ -179,12 +181,6 @@ export class PreparedStatement {
       this.#statement.finalize(() => resolve())
     })
   }
-}
-
-/** The client recognizes a blob by its class, so this wraps a plain `Uint8Array` in a Buffer without copying. */
-export function bindable(value: SqlValue): SqlValue {
-  if (!(value instanceof Uint8Array) || Buffer.isBuffer(value)) return value
-  return Buffer.from(value.buffer, value.byteOffset, value.byteLength)
 }
 
 /** Turns a call of the callback-based client into a promise. `doing` describes the call in the journal error. */

@@ -22,7 +22,8 @@ const codes: Readonly<Record<string, readonly [ErrorCode, string]>> = {
 
 /** Wraps a SQLite error in a journal error. Unknown codes count as disk errors. */
 export function journalError(cause: Error, doing: string): KonorError {
-  const sqliteCode = 'code' in cause && typeof cause.code === 'string' ? cause.code : 'SQLITE_IOERR'
+  const sqliteCode =
+    'primaryCode' in cause && typeof cause.primaryCode === 'string' ? cause.primaryCode : 'SQLITE_IOERR'
   const [code, advice] = codes[sqliteCode] ?? [
     'KONOR_JOURNAL_IO',
     'disk I/O error: check the disk and the kernel log',
