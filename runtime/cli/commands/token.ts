@@ -106,9 +106,9 @@ function declareCreate(token: CliCommand): void {
       const what = [group ?? [], binds === undefined ? [] : `with labels ${labelsText(binds)}`]
         .flat()
         .join(' ')
-      session.io.note(
-        `token ${created.id}: ${uses}${options.ephemeral ? ' at a time' : ''} may join ${what} until ${created.expiresAt}${created.expiresWithKey ? ', when your API key expires' : ''}`,
-      )
+      const until = `${created.expiresAt}${created.expiresWithKey ? ', when your API key expires' : ''}`
+      const who = `${uses}${options.ephemeral ? ' at a time' : ''}`
+      session.io.note(`token ${created.id}: ${who} may join ${what} until ${until}`)
       warnOfLoopback(session.io, created)
       // Repeat the token only on a terminal that already shows it. A script's standard error is often a log.
       const shown = session.io.redacts && session.io.watched ? created.token : undefined

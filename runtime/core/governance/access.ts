@@ -31,8 +31,8 @@ export function isClosed(view: StateView): boolean {
 }
 
 /**
- * Returns true if all callers need roles. `--operators` implies this, because any key could otherwise add itself to that
- * team.
+ * Returns true if all callers need roles. `--operators` implies this, because any key could otherwise add itself to
+ * that team.
  */
 export function isGoverned(view: StateView): boolean {
   return view.count('namespace') > 0 || isStrict(view) || typeof accessOf(view)?.operators === 'string'

@@ -304,8 +304,8 @@ function isSharedWith(view: StateView, { teams }: User, path: string): boolean {
 }
 
 /**
- * A change request is visible to authors who may view its paths, to editors of all of its paths, and to publishers of any of them, who
- * review it. No role grants access to a request without paths.
+ * A change request is visible to authors who may view its paths, to editors of all of its paths, and to
+ * publishers of any of them, who review it. No role grants access to a request without paths.
  */
 function maySeeRequest(
   view: StateView,

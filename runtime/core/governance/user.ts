@@ -14,7 +14,7 @@ export interface User {
   /** The same for all of a user's keys and tokens, so that no user counts twice. */
   readonly identity: string
   readonly teams: ReadonlySet<string>
-  /** Admin everywhere. True for the root key, an operator's key, the `--operators` team, unowned Sources and central itself. */
+  /** Admin everywhere: the root key, an operator's key, the `--operators` team, unowned Sources and central. */
   readonly isOperator: boolean
   /** For a Source, its owning Namespace. */
   readonly adminOf?: string

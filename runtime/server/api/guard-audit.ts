@@ -9,7 +9,8 @@ type Entry = Pick<AuditView, 'actor' | 'resource' | 'detail'>
 
 /**
  * Filters the audit log for a caller. An entry is visible to its actor and to readers of everything that it changed.
- * Other callers who are exempt from strict access get entries about cluster-wide resources without the IP address and message.
+ * Other callers who are exempt from strict access get entries about cluster-wide resources without the IP address
+ * and message.
  */
 export async function guardedAudit(
   control: Pick<JournalReads, 'audit'>,

@@ -68,9 +68,11 @@ export function requireRole(
   const owner = namespaces.find(({ spec }) => spec.owner !== undefined)?.spec.owner
   const has = role === undefined ? 'has no role' : `has the ${role} role`
   const hint = owner === undefined ? '' : `: ask ${owner}`
+  const grant = `roles: { ${needed}: [${teamOf(person)}] } in the Namespace ${namespaces[0]?.path ?? path}`
+  const lack = `${person.principal} ${has} at ${path}, but this requires ${needed}${hint}`
   return {
     code: 'KONOR_ENGINE_DENIED',
-    message: `${person.principal} ${has} at ${path}, but this requires ${needed}${hint}. An admin grants it with roles: { ${needed}: [${teamOf(person)}] } in the Namespace ${namespaces[0]?.path ?? path}`,
+    message: `${lack}. An admin grants it with ${grant}`,
     details: { path, needed, role: role ?? null },
   }
 }

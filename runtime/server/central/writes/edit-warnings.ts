@@ -72,8 +72,11 @@ async function* allWarnings(leader: Reading, principal: string, merges: Merges):
   for (const { path, resumed } of visible.filter(one => one.resumed.length > 0))
     yield `${path}: this change also delivers the stopped values of ${keysText(resumed)}`
   for (const { path, rollbacks } of visible)
-    for (const { group, keys } of rollbacks)
-      yield `${path}: keeping a user's rollback of ${keysText(keys)} in ${groupLabel(reader, group)}. To deliver the declared values, run konor rollout retry ${reader.mayList(groupAddress(group)) ? group : 'GROUP'}`
+    for (const { group, keys } of rollbacks) {
+      const kept = `a user's rollback of ${keysText(keys)} in ${groupLabel(reader, group)}`
+      const retry = `konor rollout retry ${reader.mayList(groupAddress(group)) ? group : 'GROUP'}`
+      yield `${path}: keeping ${kept}. To deliver the declared values, run ${retry}`
+    }
 }
 
 /** The history of a path shows these jobs and authors to each of its viewers. */
