@@ -1,17 +1,19 @@
 """What type checkers are told. Nothing here has to run: that it passes mypy and pyright is the test."""
 
+import sys
 import unittest
-from typing import Any, assert_type
 
 from konorkestra import Snapshot, sync, testing
 
+if sys.version_info >= (3, 11):
+    from typing import Any, assert_type
 
-def read(konor: sync.Konor, snapshot: Snapshot, choice: int | None) -> None:
-    assert_type(konor.get("limit", 100), int)
-    assert_type(konor.get("limit", choice), int | None)
-    assert_type(konor.get("limit"), Any)
-    assert_type(konor.get("limit", None), object | None)
-    assert_type(snapshot.get("limit", None), object | None)
+    def read(konor: sync.Konor, snapshot: Snapshot, choice: int | None) -> None:
+        assert_type(konor.get("limit", 100), int)
+        assert_type(konor.get("limit", choice), int | None)
+        assert_type(konor.get("limit"), Any)
+        assert_type(konor.get("limit", None), object | None)
+        assert_type(snapshot.get("limit", None), object | None)
 
 
 class Defaults(unittest.TestCase):

@@ -1,5 +1,7 @@
 """The client for asyncio. Snapshots change between two steps of the event loop, never within one."""
 
+from __future__ import annotations
+
 import asyncio
 import inspect
 from collections.abc import Callable, Generator
@@ -98,7 +100,7 @@ class Konor(Client):
         self._feed.say_bye()
         try:
             await asyncio.wait_for(self._finished.wait(), BYE_S)
-        except TimeoutError:
+        except asyncio.TimeoutError:
             pass
         self._feed.break_off()
 
@@ -108,11 +110,11 @@ class Konor(Client):
         try:
             try:
                 await asyncio.wait_for(self._settled.wait(), self._options.connect_timeout)
-            except TimeoutError:
+            except asyncio.TimeoutError:
                 await asyncio.wait_for(self._settled.wait(), self._resolving_s())
             for pause_s in pauses_until(lambda: self._feed is None or self._feed.is_blocked):
                 await asyncio.sleep(pause_s)
-        except TimeoutError:
+        except asyncio.TimeoutError:
             pass
         except asyncio.CancelledError:
             await self.close()

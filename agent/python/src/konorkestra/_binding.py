@@ -1,7 +1,10 @@
 """Values of a group as a dataclass of the program, or as a model of pydantic."""
 
+from __future__ import annotations
+
 import dataclasses
 import enum
+import types
 import typing
 from collections.abc import Callable, Mapping, Sequence
 from datetime import timedelta
@@ -63,7 +66,7 @@ def _value(wanted: Any, value: Any, at: str, problems: list[str]) -> Any:
         return value
     if origin is typing.Annotated:
         return _value(arguments[0], value, at, problems)
-    if origin is typing.Union:
+    if origin in (typing.Union, types.UnionType):
         for choice in arguments:
             misfits: list[str] = []
             made = _value(choice, value, at, misfits)

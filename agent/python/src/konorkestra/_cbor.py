@@ -1,5 +1,7 @@
 """CBOR (RFC 8949) as far as the socket protocol uses it: JSON's types and byte strings."""
 
+from __future__ import annotations
+
 import math
 import struct
 from collections.abc import Mapping

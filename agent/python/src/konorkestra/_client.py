@@ -1,5 +1,7 @@
 """What the clients for asyncio and for threads have in common: reading, and life across a fork."""
 
+from __future__ import annotations
+
 import logging
 import mmap
 import os

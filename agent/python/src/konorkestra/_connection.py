@@ -1,5 +1,7 @@
 """One connection of the socket protocol: frames, requests with their answers, pushed events."""
 
+from __future__ import annotations
+
 import _socket
 import struct
 import sys

@@ -1,5 +1,7 @@
 """What a client does, whatever carries it: holds the snapshot and says what came of each activation."""
 
+from __future__ import annotations
+
 import time
 from collections import deque
 from collections.abc import Callable

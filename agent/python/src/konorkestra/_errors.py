@@ -1,5 +1,7 @@
 """What this package raises."""
 
+from __future__ import annotations
+
 
 class KonorError(Exception):
     """A failure with the stable code of the project's error reference, such as `KONOR_SOCKET_UNREACHABLE`."""

@@ -1,5 +1,7 @@
 """Keeps a core fed from the agent: connects, says hello, takes events in order, and begins again after a loss."""
 
+from __future__ import annotations
+
 import hashlib
 import logging
 import os

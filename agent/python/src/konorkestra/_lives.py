@@ -1,5 +1,7 @@
 """Where the life of a process begins and ends: forks, also those that Python is not told of, and exits."""
 
+from __future__ import annotations
+
 import atexit
 import builtins
 import functools

@@ -1,5 +1,7 @@
 """What a process measures, on its way to the agent: what is reported within a second goes out as its mean."""
 
+from __future__ import annotations
+
 import logging
 import re
 import time

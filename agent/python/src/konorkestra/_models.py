@@ -2,6 +2,8 @@
 Models of pydantic, 1 and 2, beside dataclasses. The program brings pydantic: here nothing imports it.
 """
 
+from __future__ import annotations
+
 import types
 import typing
 from collections.abc import Mapping, Sequence

@@ -12,6 +12,8 @@ key 1 ("/b") came before key 0 ("/a"). It is empty for a list, and for a map tha
 it gives the order within one member: here within member 1, "/b".
 """
 
+from __future__ import annotations
+
 from typing import Any
 
 from ._cbor import FrozenDict, FrozenList

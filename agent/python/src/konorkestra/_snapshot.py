@@ -1,9 +1,11 @@
 """What a process holds of its group, and what changed in it."""
 
+from __future__ import annotations
+
 import json
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, fields, replace
-from datetime import UTC, datetime
+from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 
 from ._binding import bound
@@ -88,13 +90,13 @@ def aged(snapshot: Snapshot, since: datetime | None) -> Snapshot:
 
 
 def now() -> datetime:
-    return datetime.now(UTC)
+    return datetime.now(timezone.utc)
 
 
 def moment(since_ms: object) -> datetime:
     """As the agent tells it; now, where it tells nothing that a clock could show."""
     try:
-        return datetime.fromtimestamp(float(str(since_ms)) / 1000, UTC)
+        return datetime.fromtimestamp(float(str(since_ms)) / 1000, timezone.utc)
     except (ValueError, OverflowError, OSError):
         return now()
 

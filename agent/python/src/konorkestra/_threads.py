@@ -3,6 +3,8 @@ Threads of the operating system, and words from them to the program. gevent and 
 Python's threads, before `connect` or after it: what speaks with the agent depends on neither, and never stops a greenlet.
 """
 
+from __future__ import annotations
+
 import _socket
 import _thread
 import socket

@@ -4,6 +4,8 @@ A provider for OpenFeature: the keys of a group are its flags. Needs `pip instal
     api.set_provider(KonorProvider(konorkestra.sync.connect("payments-prod", "billing")))
 """
 
+from __future__ import annotations
+
 from collections.abc import Mapping, Sequence
 from typing import Any
 

@@ -1,5 +1,7 @@
 """The client for programs with threads, and for those with one: Django, Flask, Celery, scripts."""
 
+from __future__ import annotations
+
 import sys
 import time
 from types import TracebackType

@@ -7,6 +7,8 @@ rollout:
     assert konor.push({"rate-limit": 0}) == "a limit must be positive"
 """
 
+from __future__ import annotations
+
 import asyncio
 import hashlib
 from collections.abc import Mapping
