@@ -48,9 +48,7 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      - uses: stCarolas/setup-maven@v5
-        with:
-          maven-version: 3.10.3
+      - uses: ./.github/actions/setup-maven
       # The builds of actions/setup-python need Ubuntu's C library.
       - uses: mamba-org/setup-micromamba@v2
         id: python

@@ -49,9 +49,7 @@ jobs:
           distribution: temurin
           java-version: 25
       - if: matrix.kinds == ''
-        uses: stCarolas/setup-maven@v5
-        with:
-          maven-version: 3.10.3
+        uses: ./.github/actions/setup-maven
       # The builds of actions/setup-python need Ubuntu's C library.
       - if: matrix.kinds == ''
         uses: mamba-org/setup-micromamba@v2
