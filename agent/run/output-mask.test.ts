@@ -82,6 +82,12 @@ test('the parts of a secret that a parser quotes are masked', t => {
   )
 })
 
+test('a short secret inside a part of another one does not uncover that part', t => {
+  const mask = new OutputMask()
+  mask.add(['app:go-pass-77@tcp(db)/app', { pass: 'listpw-two' }])
+  t.is(mask.reportable('exited 1: tried go-pass-77'), 'exited 1: tried •••')
+})
+
 test('a sealed file masks its values, and not the words of a message', t => {
   const mask = new OutputMask()
   mask.add(

@@ -77,7 +77,10 @@ export class OutputMask {
     if (this.#isWithholding || hasUnknown) return `${event} ${WITHHELD}`
     const secrets = [...this.#secrets.values, ...this.#keys.values]
     if (secrets.length === 0) return description
-    const output = this.#withoutParts(maskSecrets(description.slice(at + 2), secrets), secrets)
+    const printed = description.slice(at + 2)
+    // The mask replaces longer texts first, so a short secret cannot split a part of another one.
+    const parts = partsIn(printed, secrets).map(([start, end]) => printed.slice(start, end).toWellFormed())
+    const output = withoutParts(maskSecrets(printed, [...secrets, ...parts]), secrets)
     return `${event}: ${output.replaceAll(NUMBER, found => (this.#shortNumbers.has(found) ? HIDDEN : found))}`
   }
 
@@ -109,28 +112,33 @@ export class OutputMask {
     const pattern = await render(placeholders).catch(() => undefined)
     if (pattern === undefined || !matches(String(text), String(pattern), found)) this.#isWithholding = true
   }
+}
 
-  #withoutParts(output: string, secrets: readonly string[]): string {
-    const text = foldCase(output)
-    const runs = new Map<string, boolean>()
-    for (let at = 0; at + PART_LENGTH <= text.length; at++) runs.set(text.slice(at, at + PART_LENGTH), false)
-    const words = new Map((text.match(WORD) ?? []).map(word => [word, false]))
-    for (const secret of secrets.flatMap(secretParts).map(foldCase)) {
-      for (const [word] of secret.matchAll(WORD)) if (words.has(word)) words.set(word, true)
-      for (let at = 0; at + PART_LENGTH <= secret.length; at++) {
-        const run = secret.slice(at, at + PART_LENGTH)
-        if (runs.has(run) && run.trim() !== '') runs.set(run, true)
-      }
+/** Returns the start and end of each run of text that also occurs in a secret. */
+function partsIn(output: string, secrets: readonly string[]): (readonly [number, number])[] {
+  const text = foldCase(output)
+  const runs = new Map<string, boolean>()
+  for (let at = 0; at + PART_LENGTH <= text.length; at++) runs.set(text.slice(at, at + PART_LENGTH), false)
+  const words = new Map((text.match(WORD) ?? []).map(word => [word, false]))
+  for (const secret of secrets.flatMap(secretParts).map(foldCase)) {
+    for (const [word] of secret.matchAll(WORD)) if (words.has(word)) words.set(word, true)
+    for (let at = 0; at + PART_LENGTH <= secret.length; at++) {
+      const run = secret.slice(at, at + PART_LENGTH)
+      if (runs.has(run) && run.trim() !== '') runs.set(run, true)
     }
-    const isHidden = new Uint8Array(text.length)
-    for (let at = 0; at < text.length; at++)
-      if (runs.get(text.slice(at, at + PART_LENGTH))) isHidden.fill(1, at, at + PART_LENGTH)
-    for (const { 0: word, index } of text.matchAll(WORD))
-      if (words.get(word)) isHidden.fill(1, index, index + word.length)
-    const shown = (unit: string, at: number): string =>
-      !isHidden[at] ? unit : isHidden[at - 1] ? '' : HIDDEN
-    return output.split('').map(shown).join('').toWellFormed()
   }
+  const isHidden = new Uint8Array(text.length)
+  for (let at = 0; at < text.length; at++)
+    if (runs.get(text.slice(at, at + PART_LENGTH))) isHidden.fill(1, at, at + PART_LENGTH)
+  for (const { 0: word, index } of text.matchAll(WORD))
+    if (words.get(word)) isHidden.fill(1, index, index + word.length)
+  return [...isHidden.join('').matchAll(/1+/g)].map(({ 0: run, index }) => [index, index + run.length])
+}
+
+function withoutParts(output: string, secrets: readonly string[]): string {
+  return partsIn(output, secrets)
+    .reduceRight((text, [start, end]) => `${text.slice(0, start)}${HIDDEN}${text.slice(end)}`, output)
+    .toWellFormed()
 }
 
 function shapeOf(map: object): string {
