@@ -205,6 +205,11 @@ test('detects secrets without a usual name, and does not call them evident', t =
     'redis.conf': 'port 6379\nrequirepass tiger\n',
     'wp-config.php': "define( 'DB_PASSWORD', 'tiger' );\n",
     'server.xml': '<db><password>tiger</password></db>\n',
+    JAVA_OPTS: '-Xmx1g -Djavax.net.ssl.keyStorePassword=tiger',
+    command: 'backup --db-password tiger --all',
+    args: ['--password', 'tiger'],
+    BASIC_AUTH: 'admin:tiger',
+    api_secret: '12345678901234567890',
   }
   for (const [key, value] of Object.entries(secrets))
     t.deepEqual([isLikelySecret(key, value), isEvidentSecret(key, value)], [true, false], key)
@@ -228,6 +233,8 @@ test('seals no digest, commit ID, flag, boolean, short number or ordinary settin
     'token-lifetime': '3600000ms',
     handler: 'com.example.OAuth2LoginSuccessHandler',
     label: 'password required',
+    args: ['--token-file', 'token', '--ask-pass', '--password', '$PASSWORD', '--key=created_at'],
+    AUTH: 'keycloak:8080',
     config: '[auth]\ntype = htpasswd\nhtpasswd_filename = /etc/users\n',
   }
   t.deepEqual(secretKeys(entries), [])

@@ -99,11 +99,20 @@ export function secretKeys(
 function someText(key: string, value: unknown, test: (name: string, text: string) => boolean): boolean {
   if (typeof value === 'string' || typeof value === 'number') return test(key, String(value))
   if (typeof value !== 'object' || value === null || isSealed(value) || isSecretReference(value)) return false
-  if (Array.isArray(value)) return value.some(one => someText(key, one, test))
+  if (Array.isArray(value))
+    return value.some(
+      (one, at) => someText(key, withItsFlag(value[at - 1], one), test) || someText(key, one, test),
+    )
   const { name, value: named } = value as Readonly<Record<string, unknown>>
   // Container specs list variables as `{ name: DB_PASSWORD, value: … }`.
   if (typeof name === 'string' && someText(name, named, test)) return true
   return Object.entries(value).some(([inner, one]) => someText(`${key}.${inner}`, one, test))
+}
+
+/** Joins an argument of a command line to the flag before it. */
+function withItsFlag(before: unknown, value: unknown): string | undefined {
+  const isFlag = typeof before === 'string' && /^--?[a-z][\w.-]*$/.test(before)
+  return isFlag && typeof value === 'string' ? `${before} ${value}` : undefined
 }
 
 function isSecretText(name: string, text: string): boolean {
@@ -164,6 +173,8 @@ function isSuspect(key: string, text: string): boolean {
   if (text.length > SCAN_LENGTH_MAX || isEmpty(text) || FILE.test(text)) return false
   if (/^https?:\/\/\S+$/.test(text)) return hasTokenInUrl(key, text)
   if (REFERENCE.test(text)) return false
+  if (/^\d{16,}$/.test(text)) return isSecretName(key) || PASSWORD_NAME.test(toKebabCase(key))
+  if (/auth$/i.test(key) && /^[\w.@-]+:(?!\d+$)\S+$/.test(text)) return true
   const mayBePassword = isPasswordLike(text)
   if (!mayBePassword && !/pw|psw|psk|pass|auth/i.test(key)) return false
   const name = toKebabCase(key)
@@ -194,8 +205,9 @@ const SUSPECT_FORMATS = new RegExp(
   'm',
 )
 
-/** Matches `$conf['password'] = 'x'`, `define('KEY', 'x')`, `<password>x<`, and a line such as `requirepass x`. */
+/** Matches `$conf['password'] = 'x'`, `define('KEY', 'x')`, `<password>x<`, `--password x` and `requirepass x`. */
 const OTHER_SETTINGS = [
+  /(?<![^\s"'])-[-D]?([A-Za-z][\w.-]{0,63})(?:=| (?!-))["']?([^\s"']{1,256})/g,
   /["']([A-Za-z][\w.-]{0,63})["']\]?[ \t]{0,40}(?:=>?|,(?=[^,\n]{1,260}\)))[ \t]{0,40}["']([^"'\n]{1,256})["']/g,
   /(?<![\w.-])([A-Za-z][\w.-]{0,63})[ \t]{0,40}[=:][ \t]{0,40}["']([^"'\n]{1,256})["']/g,
   /<([A-Za-z][\w.-]{0,63})>([^<\n]{1,256})</g,

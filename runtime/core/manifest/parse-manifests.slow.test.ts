@@ -274,6 +274,14 @@ test('values that YAML 1.1 reads differently follow YAML 1.2', t => {
   t.regex(problemsOf(`%YAML 1.1\n---\n${withEntries('    a: yes')}`)[0] ?? '', /%YAML 1\.2/)
 })
 
+test('an unquoted password that reads as an alias or a tag stays out of the error', t => {
+  for (const value of ['*tiger', '!tiger', '!a!tiger']) {
+    const problems = problemsOf(withEntries(`    password: ${value}`)).join()
+    t.regex(problems, /in quotes/)
+    t.notRegex(problems, /tiger/)
+  }
+})
+
 test('rejects alias bombs and other oversized input', t => {
   const laughs = Array.from({ length: 30 }, (_, n) => `    k${n + 1}: &k${n + 1} [*k${n}, *k${n}]`)
   const bomb = withEntries(`    k0: &k0 "ha"\n${laughs.join('\n')}`)

@@ -149,7 +149,10 @@ function reportSyntax(
   // Warnings are unknown tags and directives. Treat them as errors, because their meaning would be lost.
   const faults = [...document.errors, ...document.warnings]
   for (const fault of faults) {
-    onProblem(lineAt(fault.pos[0]), { pointer: '', message: `expected YAML 1.2 or JSON: ${fault.message}` })
+    // The tag may be an unquoted password.
+    const isTag = fault.code === 'TAG_RESOLVE_FAILED'
+    const cause = isTag ? 'unsupported tag. Put a text that starts with ! in quotes' : fault.message
+    onProblem(lineAt(fault.pos[0]), { pointer: '', message: `expected YAML 1.2 or JSON: ${cause}` })
   }
   const { version, explicit } = document.directives.yaml
   if (explicit === true && version !== '1.2' && !isForeign) {

@@ -149,8 +149,9 @@ class TreeReader {
     if (anchored === undefined) {
       const found = this.#anchors.has(name)
         ? "the alias is inside the anchor's own value"
-        : 'no such anchor is defined before it'
-      return this.#refuse(offset, `cannot resolve the alias *${name.slice(0, 64)}: ${found}`)
+        : 'no such anchor is defined before it. Put a text that starts with * in quotes'
+      // The name may be an unquoted password.
+      return this.#refuse(offset, `cannot resolve an alias: ${found}`)
     }
     this.#aliasWeight += anchored.weight
     // The value is shared, not copied. Only its later encoding grows, and the limit bounds that.
