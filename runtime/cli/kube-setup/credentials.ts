@@ -60,8 +60,8 @@ export function apiKeyFor(
 /** In an upgraded cluster without Namespaces, an exempt key has every right. Its successors keep them. */
 async function hadEveryRight(client: Client, renewed: CredentialView | undefined): Promise<true | undefined> {
   const { operator, exempt } = (renewed ?? {}) as Partial<ApiKeyView>
-  if (!exempt) return operator || undefined
-  return (await client.list('/api/v1/namespaces')).length === 0 || undefined
+  if (!(exempt || operator) || (await client.get<WhoView>('/api/v1/whoami')).strictAccess) return undefined
+  return operator || (await client.list('/api/v1/namespaces')).length === 0 || undefined
 }
 
 export function joinTokenFor(wanted: WantedToken, client: Client): Credential {

@@ -31,7 +31,7 @@ export async function grantFollowedPaths(
 ): Promise<void> {
   if (elsewhere !== 'none')
     ports.print(
-      'warning: the key of kube-sync may change every path outside a Namespace. Delete its Secret to get a key with only the roles that it needs.',
+      'warning: the key of kube-sync may change every path outside a Namespace. Declare a Namespace for each followed path, and then delete its Secret to get a key with only the roles that it needs.',
     )
   const { strictAccess } = await ports.client.get<WhoView>('/api/v1/whoami')
   for (const { follow: path } of bindings) {
@@ -39,7 +39,10 @@ export async function grantFollowedPaths(
     const nearest = await nearestNamespace(ports, path)
     const role = nearest === undefined ? elsewhere : roles.find(one => one.path === nearest)?.role
     if (role === 'editor' || role === 'publisher' || role === 'admin') continue
-    if (nearest === path || (nearest === undefined && strictAccess !== true))
+    // A Namespace below would inherit the role, and lose its approvals.
+    const declared = await ports.client.list<{ readonly path: string }>('/api/v1/namespaces')
+    const hasHeirs = declared.some(one => one.path.startsWith(`${path}/`))
+    if (nearest === path || hasHeirs || (nearest === undefined && strictAccess !== true))
       throw invalidSetup(
         `the key of kube-sync may not change ${path}`,
         `In setup.manifests, declare a Namespace at ${path} with roles: { editor: [${team}] }.`,
