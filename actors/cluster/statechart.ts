@@ -42,6 +42,8 @@ export type AccessMode = {
   readonly closedSeq?: number
   /** The Teams that existed at `closedSeq`. Their SSO users are exempt until the cluster is `strict`. */
   readonly exemptTeams?: readonly string[]
+  /** An earlier leader had `operators`. Roles keep applying without that team. */
+  readonly hadOperators?: true
 }
 
 export interface ClusterContext {

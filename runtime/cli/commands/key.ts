@@ -63,10 +63,14 @@ export function declareKey(program: CliCommand): void {
     .example('konor key revoke build-bot', 'Revoke an API key')
     .example('konor key revoke person/ana@example.com', 'Lock out a user')
     .next('konor get audit --actor key/ID.')
-    .run(async (session, id: string, { keepTokens }: { readonly keepTokens?: boolean }) => {
+    .run(async (session, given: string, { keepTokens }: { readonly keepTokens?: boolean }) => {
+      const id = given.replace(/^key\//, '')
       const isUnknownUser = isPerson(id) && !(await hasSignedIn(session, id))
       const name = isPerson(id) ? id : `key/${id}`
       const tokens = await tokensOf(session, name)
+      const created = (await session.client().list<ApiKeyView>('/api/v1/keys'))
+        .filter(({ by, state, id: other }) => by === name && state === 'active' && other !== id)
+        .map(one => `key/${one.id}`)
       await session
         .client()
         .write('DELETE', `/api/v1/keys/${encodeURIComponent(id)}`, { query: { keepTokens } })
@@ -76,6 +80,7 @@ export function declareKey(program: CliCommand): void {
         const joins = group === undefined ? `labels ${labelsText(binds ?? { labels: {} })}` : `group ${group}`
         session.io.note(`token/${token} for ${joins} ${keepTokens ? 'is now yours' : 'admits no more nodes'}`)
       }
+      if (created.length > 0) session.io.note(`keys that it created are still valid: ${created.join(', ')}`)
       if (isUnknownUser)
         session.io.note(`${id} has never signed in; check the name with: konor get audit -o wide`)
       if (isPerson(id)) session.io.note(`restore access with: konor key allow ${id}`)
@@ -162,7 +167,7 @@ function rightsText({ id, operator, readOnly, teams, roles = [] }: NewApiKey): s
   const [team] = teams
   return team === undefined
     ? `has no role. List ${id} in a Team that a Namespace names, or create a key with --team or --operator`
-    : `has no role yet. Grant one with roles: { editor: [${team}] } in a Namespace`
+    : `has no role yet. Grant one with roles: { editor: [${team}] } in a Namespace. Changes there need an approval, unless it has approvals: 0`
 }
 
 /** Returns the tokens with which nodes can still join. */

@@ -35,7 +35,12 @@ export function isClosed(view: StateView): boolean {
  * that team.
  */
 export function isGoverned(view: StateView): boolean {
-  return view.count('namespace') > 0 || isStrict(view) || typeof accessOf(view)?.operators === 'string'
+  return view.count('namespace') > 0 || isStrict(view) || hadOperators(accessOf(view))
+}
+
+/** Returns true if this or an earlier leader ran with `--operators`. */
+export function hadOperators(access: AccessMode | undefined): boolean {
+  return typeof access?.operators === 'string' || access?.hadOperators === true
 }
 
 /** The `metadata.namespace` of a Group, Policy, Check, Offer or Source. */

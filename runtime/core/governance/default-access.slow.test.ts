@@ -54,6 +54,28 @@ test('a key of a new cluster has no rights, also after a restart, and its refusa
   t.is((await ana('POST', 'keys', { name: 'script' })).status, 403)
 })
 
+test('the manifest in a refusal changes no other Namespace', async t => {
+  const { root, key } = await start(t, true)
+  await root('POST', 'apply', manifests('Namespace /shop/prod { owner: ops }'), WAIT)
+  const ana = await key('ana', { teams: ['shop'] })
+  const manifestFor = async (path: string) =>
+    /\{ apiVersion.*\}/.exec((await ana('PUT', `config/${path}/a`, { value: 2 })).body.detail)?.[0]
+  await root('POST', 'apply', await manifestFor('shop/staging/eu'), WAIT)
+  t.regex((await ana('PUT', 'config/shop/prod/a', { value: 2 })).body.detail, /has no role/)
+  await root('POST', 'apply', await manifestFor('shop'), WAIT)
+  t.is((await ana('PUT', 'config/shop/prod/a', { value: 2 })).body.code, 'KONOR_REQUEST_NEEDED')
+})
+
+test('a restart without --operators does not open an upgraded cluster', async t => {
+  const { key, restart } = await start(t, false)
+  const ana = await key('ana')
+  await key('bo')
+  await restart({ access: { strict: false, operators: 'ops' } })
+  await restart()
+  t.is((await ana('DELETE', 'keys/bo')).status, 403)
+  t.is(await write(ana), 200)
+})
+
 test('an operator takes one command, and key create prints what a key may do', async t => {
   const { konor, root } = await start(t, true)
   const operator = await konor('key create ana --operator')
@@ -108,10 +130,10 @@ test('a token expires with its key, and key revoke names or keeps the tokens', a
   const { id, expiresAt } = JSON.parse(made.out)
   t.true(Date.parse(expiresAt) <= Date.now() + 3_600_000)
   t.regex(made.err, /when your API key expires/)
-  t.regex(
-    (await konor('key revoke guest')).err,
-    new RegExp(`token/${id} for group shop admits no more nodes`),
-  )
+  await konor('key create child', guest)
+  const { err } = await konor('key revoke key/guest')
+  t.regex(err, new RegExp(`token/${id} for group shop admits no more nodes`))
+  t.regex(err, /still valid: key\/child/)
   t.is(await stateOf(id), 'invalid')
   await konor('key revoke guest --keep-tokens')
   t.is(await stateOf(id), 'invalid')
@@ -136,6 +158,20 @@ test('a new key with an old name neither sees nor withdraws what the old key wro
     t.true((await namesake('POST', `requests/${body.id}/withdraw`, {})).status >= 403)
   const { items } = (await namesake('GET', 'audit?actor=key/ci')).body
   t.false(items.some(({ outcome }: { outcome: string }) => outcome === 'accepted'))
+})
+
+test('a later approval does not make a new key with an old name the author', async t => {
+  const { root, key } = await start(t, true)
+  await root('POST', 'apply', manifests('Namespace /shop { roles: { editor: [shop], viewer: [all] } }'), WAIT)
+  const old = await key('ci', { teams: ['shop'] })
+  const { body } = await old('POST', 'requests', {
+    changes: [{ path: '/shop', set: { a: 3 } }],
+    submit: true,
+  })
+  await root('DELETE', 'keys/ci')
+  const namesake = await key('ci', { teams: ['all'] })
+  t.is((await root('POST', `requests/${body.id}/approve`, {})).status, 200)
+  t.true((await namesake('POST', `requests/${body.id}/withdraw`, {})).status >= 403)
 })
 
 test('a role at a path includes reading the Schema that applies there', async t => {

@@ -224,9 +224,11 @@ export function sameIdentityAs(view: StateView, principal: string): (other: stri
 export function isAuthor(
   view: StateView,
   { principal, identity, since }: User,
-  { authors, changedAtMs }: Pick<RequestContext, 'authors' | 'changedAtMs'>,
+  { authors, createdAtMs, changedAtMs }: Pick<RequestContext, 'authors' | 'createdAtMs' | 'changedAtMs'>,
 ): boolean {
-  return authors.some(by =>
-    by === principal ? changedAtMs >= (since?.wallMs ?? 0) : userOf(view, by).identity === identity,
+  return authors.some((by, index) =>
+    by === principal
+      ? (index === 0 ? createdAtMs : changedAtMs) >= (since?.wallMs ?? 0)
+      : userOf(view, by).identity === identity,
   )
 }

@@ -1,6 +1,6 @@
 import type { AccessMode } from '../../../actors/cluster/statechart.ts'
 import { CLUSTER } from '../../../actors/domain/addresses.ts'
-import { accessOf, declaredDocuments } from '../../core/governance/access.ts'
+import { accessOf, declaredDocuments, hadOperators } from '../../core/governance/access.ts'
 import type { PositionedState } from '../../core/leader/leader.ts'
 import type { ComposeOptions } from './compose-options.ts'
 
@@ -21,5 +21,6 @@ export function claimedAccess(
     operators: access?.operators ?? null,
     closedSeq: before?.closedSeq ?? position.seq + 1,
     ...(!strict && { exemptTeams }),
+    ...(!strict && hadOperators(before) && { hadOperators: true }),
   }
 }

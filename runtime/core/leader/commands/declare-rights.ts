@@ -64,11 +64,11 @@ export function checkDeclared(
       // The command checks the whole change request, part of which may already be applied.
       if (request !== undefined) return undefined
       if (action === UNDO_ACTION) return checkRestore(view, person, path)
-      if (declare === null) return requireRole(namespaces, person, 'admin', path)
+      if (declare === null) return requireRole(view, namespaces, person, 'admin', path)
       if (action === ROLLBACK_ACTION && wasPublished(view, body.job, path, declare.digest))
         return checkRestore(view, person, path)
       return (
-        requireRole(namespaces, person, 'editor', path) ??
+        requireRole(view, namespaces, person, 'editor', path) ??
         needsRequest(namespaces, path, () => approvalAdvice(body))
       )
     }) ??
@@ -128,7 +128,7 @@ export function checkAdmin(view: StateView, person: User, path: string): InputRe
   const namespaces = namespacesOf(view, path)
   return namespaces.length === 0
     ? operatorsOnly(view, person)
-    : requireRole(namespaces, person, 'admin', path)
+    : requireRole(view, namespaces, person, 'admin', path)
 }
 
 function checkGroupChange(

@@ -210,7 +210,7 @@ function contentFields(view: StateView, wording: RequestStepBody['wording']) {
 function requireAuthor(
   view: StateView,
   person: User,
-  request: Pick<RequestContext, 'id' | 'authors' | 'changedAtMs'>,
+  request: Pick<RequestContext, 'id' | 'authors' | 'createdAtMs' | 'changedAtMs'>,
 ): InputRefusal | undefined {
   const { id, authors } = request
   if (person.isOperator || (namespacePaths(view).length === 0 && !person.isStrict)) return undefined
@@ -252,7 +252,7 @@ export function whyStepRefused(
   const governed = paths
     .map(path => ({ path, namespaces: namespacesFor(view, person, path) }))
     .filter(({ namespaces }) => namespaces.length > 0)
-  const refusals = governed.map(({ path, namespaces }) => requireRole(namespaces, person, needed, path))
+  const refusals = governed.map(({ path, namespaces }) => requireRole(view, namespaces, person, needed, path))
   // Each path is approved by its own publishers, so a publisher of any one path may approve or reject.
   const mayReview = needed === 'publisher' && refusals.includes(undefined)
   return mayReview ? undefined : findMap(refusals, refusal => refusal)
@@ -330,7 +330,7 @@ export function lacksApprovals(view: StateView, request: RequestContext): InputR
 export function whyPublisherRefused(
   view: StateView,
   person: User,
-  request: Pick<RequestContext, 'id' | 'authors' | 'changedAtMs' | 'base' | 'affects'>,
+  request: Pick<RequestContext, 'id' | 'authors' | 'createdAtMs' | 'changedAtMs' | 'base' | 'affects'>,
   needed: Role,
   foldVersion: number = FOLD_VERSION,
 ): InputRefusal | undefined {

@@ -6,6 +6,7 @@ import {
   approvalsIn,
   isAtLeast,
   type Namespace,
+  namespacePaths,
   namespacesFor,
   FALLBACK_NAMESPACE,
   roleIn,
@@ -39,7 +40,7 @@ export function checkPaths(
 ): InputRefusal | undefined {
   return findMap(paths, path => {
     const namespaces = namespacesFor(view, person, path)
-    return namespaces.length === 0 ? undefined : requireRole(namespaces, person, needed, path)
+    return namespaces.length === 0 ? undefined : requireRole(view, namespaces, person, needed, path)
   })
 }
 
@@ -54,6 +55,7 @@ export function operatorsOnly(_: StateView, { principal, isOperator }: User): In
 
 /** Returns a refusal if the user lacks the required role. */
 export function requireRole(
+  view: StateView,
   namespaces: readonly Namespace[],
   person: User,
   needed: Role,
@@ -62,7 +64,7 @@ export function requireRole(
   const role = roleIn(namespaces, person)
   if (isAtLeast(role, needed)) return undefined
   if (namespaces[0] === FALLBACK_NAMESPACE) {
-    const message = `${path} is in no Namespace, and ${person.principal} needs the ${needed} role there. ${namespaceAdvice(person, needed, path)}`
+    const message = `${path} is in no Namespace, and ${person.principal} needs the ${needed} role there. ${namespaceAdvice(view, person, needed, path)}`
     return { code: 'KONOR_ENGINE_DENIED', message, details: { path, needed, role: null } }
   }
   const owner = namespaces.find(({ spec }) => spec.owner !== undefined)?.spec.owner
@@ -77,9 +79,14 @@ export function requireRole(
   }
 }
 
-function namespaceAdvice(person: User, needed: Role, path: string): string {
-  const [top] = /^\/[^/]*/.exec(path) ?? [path]
-  const manifest = `{ apiVersion: konorkestra/v1, kind: Namespace, metadata: { path: ${top} }, spec: { approvals: 0, roles: { ${needed}: [${teamOf(person)}] } } }`
+/** Proposes the widest Namespace from which no other would inherit. If each has an heir, approvals must stay on. */
+function namespaceAdvice(view: StateView, person: User, needed: Role, path: string): string {
+  const declared = namespacePaths(view)
+  const top = [...path.matchAll(/\/[^/]+/g)]
+    .map(({ index, 0: segment }) => path.slice(0, index + segment.length))
+    .find(prefix => !declared.some(other => other.startsWith(`${prefix}/`)))
+  const spec = `{ ${top === undefined ? '' : 'approvals: 0, '}roles: { ${needed}: [${teamOf(person)}] } }`
+  const manifest = `{ apiVersion: konorkestra/v1, kind: Namespace, metadata: { path: ${top ?? path} }, spec: ${spec} }`
   const team = teamOf(person) === ANY_TEAM ? `, and a key from konor key create NAME --team ${ANY_TEAM}` : ''
   return `An operator grants it with the manifest ${manifest}${team}. For every right, use konor key create NAME --operator`
 }

@@ -6,7 +6,7 @@ import { type Address, hasKind, pathAfterKind } from '../../../../actors/domain/
 import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import { FOLD_VERSION, SINCE } from '../../../../actors/domain/fold-version.ts'
 import { accessOf, isGoverned } from '../../governance/access.ts'
-import { isRootKey, isUser, needsRoles, userOf } from '../../governance/user.ts'
+import { currentRecord, isLockedOut, isRootKey, isUser, needsRoles, userOf } from '../../governance/user.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { groupNamed } from '../state-queries.ts'
@@ -28,13 +28,18 @@ export function whyTokenInvalid(
   const { by, group, createdSeq = 0 } = token
   const groupSeq = group === undefined ? 0 : lastCreationOrDeletion(view, group)
   if (!hasItsGroup(view, token) && groupSeq >= sinceSeq) return `its group ${group} was deleted`
-  if (!isUser(by) || Math.max(createdSeq, view.get(by as Address)?.changedSeq ?? 0) < sinceSeq)
-    return undefined
+  if (!isUser(by) || Math.max(createdSeq, lastChangeOfCreator(view, by)) < sinceSeq) return undefined
   const why = hasItsKey(view, token) ? whyCallerInvalid(view, by, wallMs) : 'was revoked'
   if (why !== undefined) return `its creator ${by} ${why}`
   const creator = userOf(view, by)
   const refusal = needsRoles(view, creator) ? checkNewToken(view, creator, token, foldVersion) : undefined
   return refusal && `its creator ${by} no longer has the required role`
+}
+
+function lastChangeOfCreator(view: StateView, by: string): number {
+  const { identity } = userOf(view, by)
+  const lockout = isLockedOut(view, identity) ? currentRecord(view, identity) : undefined
+  return Math.max(view.get(by as Address)?.changedSeq ?? 0, lockout?.changedSeq ?? 0)
 }
 
 function lastCreationOrDeletion(view: StateView, name: string): number {
