@@ -71,6 +71,7 @@ test.serial('the key of a context goes only to the URLs of that context', async 
   mkdirSync(join(home, 'data'))
   writeFileSync(join(home, 'data', 'admin.key'), 'admin-key\n')
   t.like(await sent(`url: ${other.local}`, 'get groups'), { other: 'admin-key' })
+  await refused(/selects/, `url: ${other.local}`, 'get groups', { KONOR_API_KEY: '' })
   await refused(/selects/, `url: ${other.local},${other.remote}`, 'get groups')
   await konor('', `context set team --url ${other.remote} --api-key-file ../own.key`)
   t.like(await sent(`url: ${other.remote}`, 'get groups'), { other: 'own-key' })

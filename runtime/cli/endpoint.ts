@@ -141,6 +141,8 @@ function checkedUrl(url: string): string {
 /** Returns the root key of this user's local central. The key is only sent to loopback addresses. */
 function localKey(url: string): string | undefined {
   if (!isLocalUrl(url)) return undefined
+  // A pipeline whose secret is missing must not act as root.
+  if (process.env['KONOR_API_KEY'] === '' || process.env['KONOR_API_KEY_FILE'] === '') return undefined
   try {
     const dataDir = process.env['KONOR_DATA'] || defaultDataDir(process.env)
     return readFileSync(join(dataDir, 'admin.key'), 'utf8').trim()

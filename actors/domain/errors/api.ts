@@ -6,7 +6,7 @@ export const apiErrors = errorTable({
     exit: 5,
     retryable: false,
     title: 'The API key is missing or invalid',
-    help: "In the CLI, set KONOR_API_KEY_FILE to a key file, such as `admin.key` in central's data directory, or sign in with `konor login`. Over HTTP, send the key in the `X-API-Key` or `Authorization: Bearer` header.",
+    help: "A revoked or expired key is invalid. In the CLI, set KONOR_API_KEY_FILE to a key file, such as `admin.key` in central's data directory, or sign in with `konor login`. Over HTTP, send the key in the `X-API-Key` or `Authorization: Bearer` header.",
   },
   KONOR_API_NO_TEAM: {
     status: 403,

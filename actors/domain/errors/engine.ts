@@ -111,7 +111,7 @@ export const engineErrors = errorTable({
     exit: 5,
     retryable: false,
     title: 'Permission denied',
-    help: 'The API key is read-only, revoked or expired, or its teams do not have the required role. `konor key ls` lists the keys. `konor get namespaces` shows the owner to contact for a role.',
+    help: 'The API key is read-only, or its teams do not have the required role. `konor key ls` lists the keys. `konor get namespaces` shows the owner to contact for a role.',
   },
   KONOR_ENGINE_QUEUE_FULL: {
     status: 429,

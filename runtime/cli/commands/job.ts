@@ -36,7 +36,6 @@ export function declareJob(program: CliCommand): void {
       'Show, undo, cancel or retry a job, or read its log. Every change runs as a job. `konor get jobs` lists the job IDs.',
     )
     .example('konor job show 01J…', "Show a job's state and outcomes")
-    .addOption(revealOption())
     .example('konor job undo 01J… --wait', 'Undo a bad change everywhere')
     .next('konor describe job ID.')
   declareShow(job)
@@ -86,6 +85,7 @@ function declareUndo(job: CliCommand): void {
     .argument('<id>', ID_HELP)
     .option('--wait', 'wait for the undo to finish')
     .option('--dry-run', 'print the effective change in each group without making it')
+    .addOption(revealOption())
     .example('konor job undo 01J… --wait --message "checkout times out"', 'Undo a change and record why')
     .example('konor job undo 01J… --dry-run', 'Preview the undo')
     .next('konor get jobs lists the job IDs, newest first.')

@@ -138,7 +138,7 @@ function renderConfigReference(): string {
     '## Where a key goes',
     'The key of a context goes only to the URLs of that context, so list every central in it. ' +
       'If `--url`, `KONOR_URL` or the file selects another central, `konor` uses your sign-in there, or the only context with a key for it. ' +
-      'On loopback, it then tries the local `admin.key`.',
+      'On loopback, it then tries the local `admin.key`, unless `KONOR_API_KEY` or `KONOR_API_KEY_FILE` is set and empty.',
     'Anyone can put a `konor.yaml` into a repository. Unless `--config` or `KONOR_CONFIG` names the file, or it is in `/etc/konor`, these limits apply:',
     '| the file sets | limit |\n|---|---|\n' +
       '| `url` or `context`, outside loopback and outside the current context | That central gets no `KONOR_API_KEY`, and no key file from outside the directory unless a context pairs the two. `konor login` and `konor context set` need `--url` for a new central. |\n' +

@@ -59,7 +59,7 @@ func (s Settings) Resolve() (Config, error) {
 	}
 	if config.APIKey == "" && file != "" {
 		config.APIKey, err = readKey(file)
-	} else if config.APIKey == "" && isLocal(config.URL) {
+	} else if config.APIKey == "" && isLocal(config.URL) && !hasEmptyKeyVariable() {
 		// Where it is absent or not ours, central says that a key is missing.
 		config.APIKey, _ = readKey(filepath.Join(dataFolder(), "admin.key"))
 	}
@@ -69,6 +69,11 @@ func (s Settings) Resolve() (Config, error) {
 			context.URL, config.URL)
 	}
 	return config, err
+}
+
+// hasEmptyKeyVariable detects a pipeline whose secret is missing. It must not act as root.
+func hasEmptyKeyVariable() bool {
+	return slices.Contains(os.Environ(), "KONOR_API_KEY=") || slices.Contains(os.Environ(), "KONOR_API_KEY_FILE=")
 }
 
 // sharedURLs returns those of the comma-separated urls that others has too. localhost is the same host as 127.0.0.1.
