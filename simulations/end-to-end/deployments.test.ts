@@ -103,12 +103,14 @@ test('editors deploy, other publishers approve the plan, and outsiders see no of
     { path: '/shop' },
     { roles: { editor: ['devs'], publisher: ['leads'] }, approvals: 1 },
   )
+  await apply('Namespace', { path: '/base' }, { roles: { publisher: ['devs', 'leads'] }, approvals: 0 })
   await apply('Offer', { name: 'postgres' }, { ...platform.offer, for: ['devs', 'leads'] })
   await platform.runner('r1', 'runners')
   t.like(await ask('GET', 'catalog', undefined, eve), { items: [] })
   t.is((await order({}, eve)).status, 403)
   t.is((await apply('Offer', { name: 'postgres' }, platform.offer, ana)).status, 403)
   const job = await order({}, ana)
+  t.truthy(job.id, JSON.stringify(job))
   t.regex((await inState('paused')).waitsFor ?? '', /approval 1 of 1/)
   t.is((await ask('GET', `deployments${DB}`, undefined, eve)).status, 403)
   t.is((await ask('GET', `jobs/${job.id}/log`, undefined, eve)).status, 403)
