@@ -1,7 +1,7 @@
 // Runs the Dockerfile and the Compose file of the manual's first page, in containers that have no glibc.
 import { execFile } from 'node:child_process'
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 import test from 'ava'
 import type { DoctorView } from '../../runtime/core/contract/protection-views.ts'
@@ -23,19 +23,17 @@ const run = async (cwd: string, file: string, args: readonly string[], env = {})
   (await promisify(execFile)(file, args, { cwd, env: { ...process.env, ...env } })).stdout
 
 /** No image can be pulled. This stand-in has BusyBox, and a Node.js whose libraries are in a folder of its own. */
-async function buildNodeImage(home: string, agentImage: string): Promise<void> {
+async function buildNodeImage(home: string): Promise<void> {
   const folder = join(home, 'node-image')
   mkdirSync(folder)
-  cpSync(process.execPath, join(folder, 'node'))
-  const [atomic = ''] = /\/\S+\/libatomic\S+/.exec(await run(home, 'ldd', [process.execPath])) ?? []
-  cpSync(atomic, join(folder, 'libatomic.so.1'), { dereference: true })
-  const { addLibraryChoice } = await import(resolve('.ci/package/choose-libraries.mjs'))
-  addLibraryChoice(join(folder, 'node'))
+  const linked = await run(home, 'ldd', [process.execPath])
+  for (const file of [process.execPath, ...(linked.match(/\/\S+/g) ?? [])])
+    cpSync(file, join(folder, 'lib', basename(file)), { dereference: true })
+  const start = '#!/bin/sh\nexec /opt/node/lib/ld-* --library-path /opt/node/lib /opt/node/lib/node "$@"\n'
+  writeFileSync(join(folder, 'node'), start, { mode: 0o755 })
   const lines = [
     'FROM busybox:test',
-    'COPY node /opt/node/',
-    `COPY --from=${agentImage} /usr/lib/konor-lib /opt/node/konor-lib`,
-    'COPY libatomic.so.1 /opt/node/konor-lib/',
+    'COPY . /opt/node/',
     'RUN mkdir -p /usr/bin && ln -s /bin/env /usr/bin/env',
     'ENV PATH=/opt/node:/usr/bin:/bin',
   ]
@@ -48,8 +46,8 @@ withEngine('a harmful value stays in staging, in containers without glibc', asyn
   t.timeout(15 * 60_000)
   const { home, up, konor } = await startCluster(t)
   const archive = readdirSync(IMAGES).find(name => name.startsWith('konorkestra-agent')) ?? ''
-  const loaded = await run(home, 'docker', ['load', '--input', join(IMAGES, archive)])
-  await buildNodeImage(home, loaded.trim().split(' ').at(-1) ?? '')
+  await run(home, 'docker', ['load', '--input', join(IMAGES, archive)])
+  await buildNodeImage(home)
   cpSync('docs/examples/first-service', home, { recursive: true })
   await run(home, 'docker', ['build', '--tag', 'shop', '.'])
   writeFileSync(
