@@ -280,9 +280,15 @@ export class RolloutHistory extends ChangeHistory {
 
   #stepsOf(start: JournalEvent, group: GroupPlan): Step[] {
     const { revision } = start
+    // Before a group's first commit, no node has values to keep.
+    const isNew = this.commitBefore(group.name, start.seq) === undefined
     const chain = policyChain(group.policy).map(one => ({
       ...one,
-      with: { ...POLICY_DEFAULTS[one.uses], ...one.with },
+      with: {
+        ...POLICY_DEFAULTS[one.uses],
+        ...one.with,
+        ...(isNew && isGradual(one) && { waves: ['100%'] }),
+      },
     }))
     const steps: Step[] = []
     let open = { from: start, policy: chain.shift() ?? group.policy, wave: 0, pauses: [] as JournalEvent[] }
