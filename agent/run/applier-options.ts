@@ -3,6 +3,7 @@ import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { ResolvedSecrets } from '../sdk/resolved-secrets.ts'
 import type { HealthMonitor } from './health-monitor.ts'
 import type { BaseVariables } from './hook-command.ts'
+import type { AllowedVariables } from './interpolate.ts'
 import type { OutputMask } from './output-mask.ts'
 import type { OldFault } from './old-fault.ts'
 import type { RenderedFile } from './rendered-files.ts'
@@ -19,6 +20,7 @@ export interface ApplierOptions extends BaseVariables {
   readonly hasCommand: boolean
   /** Set if the command reads the entries from the socket. */
   readonly variablesOnlyFor?: 'hooks' | 'nobody' | undefined
+  readonly interpolation?: AllowedVariables | undefined
   readonly isDev?: boolean | undefined
   readonly newFileMode?: number
   readonly check?: string | undefined

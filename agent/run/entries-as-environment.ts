@@ -50,7 +50,8 @@ function inUpperCase(keyOf: ReadonlyMap<string, string>): ReadonlyMap<string, st
   )
 }
 
-function keysByName(entries: Entries): ReadonlyMap<string, string> {
+/** Returns the key of each variable. Throws `KONOR_RUN_ENV_COLLISION`. */
+export function keysByName(entries: Entries): ReadonlyMap<string, string> {
   const keys = Object.keys(entries).sort()
   const keyOf = new Map(keys.filter(key => VALID_VARIABLE_NAME.test(key)).map(key => [key, key]))
   for (const key of keys) {

@@ -1,4 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import {
   bytesOfVariables,
   type Entries,
@@ -10,6 +11,7 @@ import {
 } from './entries-as-environment.ts'
 import { keysInFolders } from './folders/folder-spec.ts'
 import { FolderStore } from './folders/folder-store.ts'
+import { type AllowedVariables, interpolate } from './interpolate.ts'
 import { type EntriesFormat, entriesOfIniFile, variablesOfEnvFile } from './render-entries.ts'
 import type { FileSpec } from './run-command-options.ts'
 
@@ -29,6 +31,7 @@ const READERS: Readonly<Record<Exclude<EntriesFormat, 'env'>, (text: string) => 
  */
 export async function readLastRunVariables(
   files: readonly FileSpec[],
+  interpolation?: AllowedVariables,
 ): Promise<Record<string, string> | undefined> {
   if (files.length === 0 || !files.every(({ path }) => existsSync(path))) return undefined
   for (const file of files) {
@@ -40,9 +43,19 @@ export async function readLastRunVariables(
   for (const file of files) {
     const hasAllEntries = 'format' in file && file.keys === undefined
     const variables = hasAllEntries ? await variablesOf(file.path, file.format, files) : undefined
-    if (variables !== undefined) return variables
+    if (variables !== undefined) return interpolation ? interpolated(variables, interpolation) : variables
   }
   return {}
+}
+
+/** Returns undefined if the file's references cannot be replaced. The start then needs the agent. */
+function interpolated(variables: Entries, inherited: AllowedVariables): Record<string, string> | undefined {
+  try {
+    return entriesAsEnvironment(interpolate(variables, inherited))
+  } catch (thrown) {
+    if (!isKonorError(thrown)) throw thrown
+    return undefined
+  }
 }
 
 /** Names what a start with these variables receives. Only a file with all entries can provide variables. */

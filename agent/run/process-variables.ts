@@ -23,6 +23,7 @@ export function processVariables(
   values: Entries,
   files: readonly FileSpec[],
   warn: (message: string) => void,
+  expand: (entries: Entries) => Entries = entries => entries,
 ): Record<string, string> {
   const reserved = reservedKeys(values)
   const names = reserved.map(variableName).join(', ')
@@ -37,7 +38,7 @@ export function processVariables(
     ...keysThatHideProperties(values, files),
   ])
   const whole = files.find(hasAllEntries)
-  if (whole === undefined && !files.some(selectsEntries)) return entriesAsEnvironment(given)
+  if (whole === undefined && !files.some(selectsEntries)) return entriesAsEnvironment(expand(given))
   const onlyIn = (subject: string): string =>
     whole
       ? `${subject} only in ${whole.path}`
@@ -46,7 +47,8 @@ export function processVariables(
   if (beyond.length > 0)
     warn(`the value of ${beyond.join(', ')} does not fit in an environment variable: ${onlyIn('it is')}`)
   const rest = withoutKeys(given, beyond)
-  if (Buffer.byteLength(JSON.stringify(rest)) <= ENVIRONMENT_MAX_BYTES / 2) return entriesAsEnvironment(rest)
+  if (Buffer.byteLength(JSON.stringify(rest)) <= ENVIRONMENT_MAX_BYTES / 2)
+    return entriesAsEnvironment(expand(rest))
   warn(`the entries are too large for environment variables: ${onlyIn('they are')}`)
   return {}
 }

@@ -13,6 +13,7 @@ import {
 } from './check-staged-files.ts'
 import { type Cause, ContentHistory, fingerprintsOf } from './content-history.ts'
 import { type Entries, withoutKeys } from './entries-as-environment.ts'
+import { interpolate } from './interpolate.ts'
 import { responseTo } from './failure-response.ts'
 import { keysInFolders } from './folders/folder-spec.ts'
 import { type HookContext, hookEnvironment, runHook, variablesKeptFromHooks } from './hook-command.ts'
@@ -329,22 +330,24 @@ export class RevisionApplier {
   }: Pick<Snapshot, 'revision' | 'digest' | 'values' | 'sealed'>): Promise<RenderedRevision> {
     const { files, hasCommand, check, reload, verify, monitor, isDev, environment } = this.#options
     const warn = (message: string): void => this.warnOnce(message)
-    const { group, otherFiles = [], secrets, variablesOnlyFor } = this.#options
+    const { group, otherFiles = [], secrets, variablesOnlyFor, interpolation } = this.#options
     const hasReader = hasCommand || (check ?? reload ?? verify ?? monitor) !== undefined
     const hasVariables = hasReader && variablesOnlyFor !== 'nobody'
     const otherFolders = otherFiles.filter(file => 'prefix' in file && file.group === group)
     const exported = hasVariables ? withoutKeys(values, keysInFolders(Object.keys(values), otherFolders)) : {}
     const sealedKeys = new Set(sealed)
+    const isSecret = (key: string): boolean => sealedKeys.has(key) || secrets?.isIn(values[key]) === true
+    const expand = interpolation && ((entries: Entries) => interpolate(entries, interpolation, isSecret))
     const variables = isDev
       ? devVariables(exported, environment, warn)
-      : processVariables(exported, files, warn)
+      : processVariables(exported, files, warn, expand)
     const rendered = await renderFiles(
       files,
       values,
       hasCommand,
       warn,
       source => this.#templates.render(source, { revision, values }),
-      key => sealedKeys.has(key) || secrets?.isIn(values[key]) === true,
+      isSecret,
     )
     await this.#inspectForSecrets(rendered, { revision, values })
     const references = secretReferenceKeys(entriesInUse(values, this.#options))

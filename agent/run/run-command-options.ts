@@ -7,6 +7,7 @@ import type { Random } from '../../runtime/lib/ports/random.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import type { ResolvedSecrets } from '../sdk/resolved-secrets.ts'
+import type { AllowedVariables } from './interpolate.ts'
 import { isMetricName } from './metric-samples.ts'
 import type { OutputMask } from './output-mask.ts'
 import type { SignalSource } from './run-signals.ts'
@@ -67,6 +68,8 @@ export interface RunCommandOptions {
   readonly stopSignal?: string
   /** Pass only the entries and essential variables (PATH, HOME, LANG, …) to the command. */
   readonly cleanEnvironment?: boolean
+  /** Set to replace `${NAME}` in the variables. */
+  readonly interpolation?: AllowedVariables | undefined
   /** Variables for the command and its hooks, even with `cleanEnvironment`. */
   readonly ownVariables?: Readonly<Record<string, string>>
   /** Set if the command reads the entries from the socket. It names who still gets them as variables. */

@@ -55,6 +55,7 @@ async function runWithServedValues(
     secrets: options.secrets,
     otherFiles: options.otherFiles,
     isDev: options.isDev,
+    interpolation: options.interpolation,
     clock,
     onEnded: exit => finish(exitCodeOf(exit)),
     warn: print,

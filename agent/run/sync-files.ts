@@ -34,12 +34,13 @@ const CONNECT_TIMEOUT_MS = 10_000
 const RETRY_MS = 5_000
 
 type Shared = 'group' | 'socket' | 'check' | 'reload' | 'verify' | 'settleMs' | 'cleanEnvironment' | 'print'
+type VariableOptions = 'environment' | 'ownVariables' | 'interpolation'
 type RequestOptions = 'scrape' | 'scrapeMetric' | 'accessLog' | 'accessLogFormat'
 type FileOptions = 'fileKeys' | 'template' | 'folder' | 'otherFiles' | 'fileMode' | 'fileOwner' | 'onDrift'
 
 export interface SyncFilesOptions extends Pick<
   RunCommandOptions,
-  Shared | FileOptions | 'health' | RequestOptions | 'environment' | 'ownVariables' | 'clock' | SecretOptions
+  Shared | FileOptions | 'health' | RequestOptions | VariableOptions | 'clock' | SecretOptions
 > {
   /** The arguments of `--file`. */
   readonly files: readonly string[]

@@ -246,6 +246,13 @@ export const socketErrors = errorTable({
     title: 'Two keys map to the same environment variable',
     help: 'Rename one of the keys. A variable name is the key in upper case, with "-" and "." replaced by "_".',
   },
+  KONOR_RUN_INTERPOLATION: {
+    status: 422,
+    exit: 2,
+    retryable: false,
+    title: 'A reference between variables cannot be replaced',
+    help: 'Set the variable in the group, give the reference a default, or allow an inherited variable with --interpolate=NAME. Write $${ for a literal ${.',
+  },
   KONOR_RUN_ENV_INVALID: {
     status: 422,
     exit: 2,

@@ -10,6 +10,7 @@ import {
   scrapeMetricOf,
 } from '../../../agent/run/run-command-options.ts'
 import { compileFormat } from '../../../agent/run/access-log/line-format.ts'
+import { allowedVariables } from '../../../agent/run/interpolate.ts'
 import { parsePortSpec } from '../../../agent/run/port/port-spec.ts'
 import { requireRunnable } from '../../../agent/run/shell-command.ts'
 import type { ServiceHost } from '../services/supervise-services.ts'
@@ -34,6 +35,7 @@ interface RunOptions {
   readonly onDrift?: string
   readonly once?: true
   readonly cleanEnv?: true
+  readonly interpolate?: string | true
   readonly spread?: string
   readonly settle?: string
   readonly grace?: string
@@ -104,6 +106,10 @@ export function declareRun(program: CliCommand): void {
       'run the command once, outside rollouts; without a command, exit when the files are written',
     )
     .option('--clean-env', 'pass only the entries and basic variables such as PATH, HOME and LANG')
+    .option(
+      '--interpolate [names]',
+      "replace ${NAME} and ${NAME:-default} in a variable by the group's variable; --interpolate=A,B also allows these inherited variables",
+    )
     .option(
       '--report',
       'set KONOR_REPORT to a file where the process writes metrics, one per line, such as errorRate=0.002',
@@ -246,7 +252,7 @@ function settingsOf(line: readonly string[], command: Command) {
   scrapeMetricOf(options)
   if (options.port !== undefined) parsePortSpec(options.port)
   if (options.accessLogFormat !== undefined) compileFormat(options.accessLogFormat)
-  const { spread, settle, grace, cleanEnv } = options
+  const { spread, settle, grace, cleanEnv, interpolate } = options
   return {
     ...options,
     // With --join, the token supplies a missing group.
@@ -255,6 +261,7 @@ function settingsOf(line: readonly string[], command: Command) {
     ...(settle === undefined ? {} : { settleMs: parseDurationFlag('--settle', settle) }),
     ...(grace === undefined ? {} : { graceMs: parseDurationFlag('--grace', grace) }),
     cleanEnvironment: cleanEnv === true,
+    interpolation: interpolate === undefined ? undefined : allowedVariables(interpolate, process.env),
     command: line,
   }
 }

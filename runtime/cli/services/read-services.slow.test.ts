@@ -24,6 +24,15 @@ test('any flag is a field of a service, and values keep their text in any encodi
   }
 })
 
+test('a flag with an optional value takes a boolean or that value', t => {
+  const file = join(tempDir(t), 's.yaml')
+  const read = ['true', 'false', 'A,B'].map(value => {
+    writeFileSync(file, service(`interpolate: ${value}`))
+    return readServices(file, OPTIONS)[0]?.flags.opts()['interpolate']
+  })
+  t.deepEqual(read, [true, undefined, 'A,B'])
+})
+
 test('a malformed services file is rejected with its line', t => {
   const file = join(tempDir(t), 's.yaml')
   const many = Array.from({ length: 33 }, (_, at) => `  s${at}: { group: g }\n`).join('')

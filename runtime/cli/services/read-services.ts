@@ -92,7 +92,7 @@ function commandOf(node: unknown, refuse: (message: string) => KonorError): read
 
 function setFlag(flags: Command, option: Option, node: unknown, refuse: (text: string) => KonorError): void {
   const name = option.name()
-  if (!option.required && !option.optional) {
+  if (!option.required && (!option.optional || /^(?:true|false)$/.test(scalarText(node) ?? ''))) {
     if (scalarText(node) === 'true') flags.parseOptions([`--${name}`])
     else if (scalarText(node) !== 'false') throw refuse(`${name} must be true or false`)
     return
