@@ -1,7 +1,6 @@
-import type { HistoryView, JobView, KeyView, PathView } from '../../core/contract/views.ts'
-import { type Client, jsonBody } from '../client/client.ts'
+import type { HistoryView, KeyView, PathView } from '../../core/contract/views.ts'
+import type { Client } from '../client/client.ts'
 import { RemoteError } from '../../client/remote-error.ts'
-import { finishEdit } from '../output/held-text.ts'
 import { configRoute, historyRoute, absolute } from '../resources/config-sets.ts'
 import { isLikelySecret, secretKeys } from '../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
@@ -10,49 +9,30 @@ import { redactedEntries, type EntryRow, entryColumns } from '../output/columns.
 import { renderHistory } from '../output/history-text.ts'
 import { renderTable, printableList } from '../output/print.ts'
 import type { Session } from '../session.ts'
-import { type Edit, watchEdit } from '../report-edit.ts'
-import { printWarnings } from '../cli-io.ts'
-import { keysFromFiles, lostNumber, typedEntries, versionIn } from '../typed-entries.ts'
+import { keysFromFiles, typedEntries } from '../typed-entries.ts'
 import { isPath } from '../../../actors/domain/names.ts'
 import type { Query } from '../../client/requester.ts'
 import { declareConfigFiles } from './config-files.ts'
 import { namesText } from '../output/render-diff.ts'
 import { declareConfigEnvironments } from './config-environments.ts'
 import type { CliCommand } from '../cli-command.ts'
-import {
-  ignoreRequestsOption,
-  type QueueFlags,
-  supersedeOption,
-  forceUrgentOption,
-  urgentOption,
-  urgentQuery,
-} from '../queue-options.ts'
+import { ignoreRequestsOption, supersedeOption, forceUrgentOption, urgentOption } from '../queue-options.ts'
 import { sealByGuess } from '../seal-by-guess.ts'
 import { revealOption } from '../reveal-option.ts'
-import { previewEdit } from '../preview-edit.ts'
 import { sequence, usageError } from '../arguments.ts'
 import { submitJob } from '../follow-job.ts'
 import type { FoundView, SearchView } from '../../core/contract/overview-views.ts'
 import type { Column } from '../../core/kinds/column.ts'
 import { previewUndo } from '../preview-undo.ts'
 import { versionText } from '../../lib/text/version-text.ts'
-import { breakGlass, breakGlassOption } from '../break-glass.ts'
+import { breakGlassOption } from '../break-glass.ts'
 import { allowJumpOption } from '../allow-jump.ts'
-import type { Confirmations } from '../../core/contract/writes.ts'
+import { writeEdit, type WriteOptions } from '../write-edit.ts'
+import { declareConfigEdit } from './config-edit.ts'
 
 interface ReadOptions {
   readonly at?: string
   readonly reveal?: boolean
-}
-
-interface WriteOptions extends QueueFlags, Confirmations {
-  readonly breakGlass?: boolean
-  readonly wait?: boolean
-  readonly dryRun?: boolean
-  readonly string?: boolean
-  readonly seal?: boolean
-  readonly ifVersion?: string
-  readonly from?: string
 }
 
 interface UndoOptions {
@@ -83,6 +63,7 @@ export function declareConfig(program: CliCommand): void {
   declareRead(config)
   declareConfigSearch(config)
   declareWrites(config)
+  declareConfigEdit(config)
   declareConfigUndo(config)
   declareConfigEnvironments(config)
   declareConfigFiles(config)
@@ -181,7 +162,7 @@ function declareWrites(config: CliCommand): void {
           ? sealByGuess(secretKeys(set))
           : { [options.seal ? 'seal' : 'unseal']: named }
       const fromFile = keysFromFiles(typed, asText)
-      return change(session, { path, set, remove: [], ...sealing, fromFile }, options)
+      return writeEdit(session, { path, set, remove: [], ...sealing, fromFile }, options)
     })
 
   config
@@ -202,7 +183,7 @@ function declareWrites(config: CliCommand): void {
     .example('konor config rm /teams/payments old-limit', 'Remove a key and roll out the removal')
     .next('konor rollout status GROUP.')
     .run((session, path: string, keys: readonly string[], options: WriteOptions) =>
-      change(session, { path, set: {}, remove: keys, fromFile: new Set() }, options),
+      writeEdit(session, { path, set: {}, remove: keys, fromFile: new Set() }, options),
     )
 }
 
@@ -288,39 +269,6 @@ function formatValue(value: unknown): string {
 /** Returns the start of a sentence: `a runs` or `a, b run`. */
 function groupsRunPhrase(groups: readonly string[]): string {
   return `${groups.join(', ')} ${groups.length === 1 ? 'runs' : 'run'}`
-}
-
-async function change(session: Session, edit: Edit, options: WriteOptions): Promise<void> {
-  const { path, set, remove, seal, sealNew, unseal, fromFile } = edit
-  if (options.breakGlass === true && options.urgent !== true)
-    throw usageError('--break-glass requires --urgent, and --message with the reason')
-  const urgent = urgentQuery(session, options)
-  const client = session.client()
-  const { ifVersion, from, supersede, ignoreRequests, allowJump, force } = options
-  for (const [flag, version] of Object.entries({ '--if-version': ifVersion, '--from': from }))
-    if (version !== undefined) versionIn(flag, version)
-  if (options.string !== true)
-    for (const [key, value] of Object.entries(set)) {
-      const number = fromFile.has(key) ? undefined : lostNumber(value)
-      if (number !== undefined)
-        session.io.note(
-          `${key} is stored as the string "${String(value)}", because as a number it would become ${number}`,
-        )
-    }
-  const write = {
-    body: jsonBody({ set, remove, seal, sealNew, unseal }),
-    query: { from, supersede, ignoreRequests, allowJump, force, ...urgent },
-    ...(ifVersion === undefined ? {} : { headers: { 'if-match': `"${ifVersion}"` } }),
-  }
-  if (options.dryRun === true) return previewEdit(session, edit, write)
-  const report = await watchEdit(session, client, edit)
-  const job =
-    options.breakGlass === true
-      ? await breakGlass(session, client, edit, { from, force })
-      : await client.write<JobView>('PATCH', configRoute(path), write)
-  await report(job)
-  printWarnings(session.io, job)
-  await finishEdit(session, client, job, path, options)
 }
 
 /** Returns the route of one key, with its name escaped. */

@@ -1,0 +1,67 @@
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { manifests, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
+import { runKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
+
+async function start(t: ExecutionContext) {
+  const { root, url, rootKey } = await startTestCentral(t)
+  const home = tempDir(t)
+  const scratch = join(home, 'scratch')
+  mkdirSync(scratch)
+  const entries = { 'etc/app.ini': '\uFEFF[a]\r\nlimit = 1\r\nmode = x\r\n', db: { pool: 1 }, port: '80' }
+  const set = `ConfigSet /shop ${JSON.stringify({ entries })}`
+  await root('POST', 'apply', manifests(set), { prefer: 'wait=60' })
+  const env = { KONOR_URL: url, KONOR_API_KEY: rootKey, XDG_RUNTIME_DIR: scratch, VISUAL: '' }
+  return {
+    root,
+    left: () => readdirSync(scratch),
+    valueOf: async (key: string) =>
+      (await root('GET', `config/shop/${encodeURIComponent(key)}?reveal=true`)).body.value,
+    edit(script: string, ...args: string[]) {
+      writeFileSync(join(home, 'editor'), script)
+      return runKonor(home, ['config', 'edit', '/shop', ...args, '--wait'], {
+        env: { ...env, EDITOR: `sh ${join(home, 'editor')}` },
+      })
+    },
+    /** A shell command that sets a key, as another user would meanwhile. */
+    setting: (key: string) =>
+      `curl -s -o /dev/null -X PUT -H 'x-api-key: ${rootKey}' -H 'prefer: wait=60' --json '{"value":"9"}' ${url}/api/v1/config/shop/${key}`,
+  }
+}
+
+test('an edit changes only what the user changed, keeps its type, and prints the diff', async t => {
+  const { edit, valueOf, left } = await start(t)
+  const { code, err } = await edit(`sed -i 's/= 1/= 2/' "$1"`, 'etc/app.ini')
+  t.is(code, 0, err)
+  t.regex(err, /-limit = 1[^]*\+limit = 2/)
+  t.is(await valueOf('etc/app.ini'), '\uFEFF[a]\r\nlimit = 2\r\nmode = x\r\n')
+  await edit(`echo 81 > "$1"`, 'port')
+  await edit(`sed -i 's/1/2/' "$1"`, 'db')
+  t.deepEqual([await valueOf('port'), await valueOf('db')], ['81', { pool: 2 }])
+  t.regex((await edit('echo >> "$1"', 'port')).err, /port unchanged/)
+  t.like(await edit('echo 82 > "$1"; exit 1', 'port'), { code: 2 })
+  t.deepEqual([await valueOf('port'), left()], ['81', []])
+})
+
+test('a sealed value opens as plain text, stays sealed, and is printed only with --reveal', async t => {
+  const { root, edit, valueOf, left } = await start(t)
+  await root('PATCH', 'config/shop/', { set: { pin: 'tiger-1' }, seal: ['pin'] }, { prefer: 'wait=60' })
+  const { out, err } = await edit(`sed -i 's/1/2/' "$1"`, 'pin')
+  t.notRegex(out + err, /tiger/)
+  t.regex((await edit(`sed -i 's/2/3/' "$1"`, 'pin', '--reveal')).err, /tiger-2.*tiger-3/)
+  t.notRegex(JSON.stringify((await root('GET', 'config/shop/pin')).body), /tiger/)
+  t.deepEqual([await valueOf('pin'), left()], ['tiger-3', []])
+})
+
+test('a conflict or invalid JSON writes nothing, and keeps the file', async t => {
+  const { edit, valueOf, setting } = await start(t)
+  const keptIn = (err: string) => readFileSync(/your edit is in (.*)/.exec(err)?.[1] ?? '', 'utf8')
+  t.like(await edit(`echo 81 > "$1"; ${setting('other')}`, 'port'), { code: 0 })
+  const conflict = await edit(`echo 82 > "$1"; ${setting('port')}`, 'port')
+  t.regex(conflict.err, /key\/admin has changed port meanwhile/)
+  t.deepEqual([conflict.code, await valueOf('port'), keptIn(conflict.err)], [4, '9', '82\n'])
+  const invalid = await edit(`echo '{ pool: 2 }' > "$1"`, 'db')
+  t.deepEqual([invalid.code, await valueOf('db'), keptIn(invalid.err)], [2, { pool: 1 }, '{ pool: 2 }\n'])
+})
