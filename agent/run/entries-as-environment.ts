@@ -1,5 +1,6 @@
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import { variableName } from '../../runtime/lib/text/variable-name.ts'
 
 /** Linux's limit for one `NAME=value` (MAX_ARG_STRLEN, minus its NUL). */
 const VARIABLE_MAX_BYTES = 128 * 1024 - 1
@@ -11,14 +12,7 @@ const VALID_VARIABLE_NAME = /^[A-Za-z_][A-Za-z0-9_]*$/
 
 export type Entries = Readonly<Record<string, CborValue>>
 
-/**
- * Converts a key to a variable name: upper case, with `_` for `-` and `.`, and `_` before a leading digit.
- * `entriesAsVariables` rejects two keys that map to the same name.
- */
-export function variableName(key: string): string {
-  const name = key.toUpperCase().replaceAll(/[^A-Z0-9_]/g, '_')
-  return /^[0-9]/.test(name) ? `_${name}` : name
-}
+export { variableName }
 
 /** Returns strings unchanged and other values as JSON. A `$secret` reference is left for the reader to resolve. */
 export function valueText(value: CborValue): string {

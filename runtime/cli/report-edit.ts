@@ -1,6 +1,8 @@
-import type { GroupView, JobView, KeyView, PathView } from '../core/contract/views.ts'
+import type { EffectiveView, GroupView, JobView, KeyView, PathView } from '../core/contract/views.ts'
 import { isSealed } from '../lib/sealing/sealed-value.ts'
 import type { Client } from './client/client.ts'
+import { groupRoute } from './client/routes.ts'
+import { shellWord } from '../lib/text/shell-word.ts'
 import { RemoteError } from '../client/remote-error.ts'
 import { linesOf, NEW_KEYS_MAX, newKeysText, formatChange } from './output/change-text.ts'
 import type { EntryRow } from './output/columns.ts'
@@ -38,7 +40,9 @@ export async function watchEdit(
   if (settings.isOn('quiet')) return () => Promise.resolve()
   const { path } = edit
   const route = configRoute(path)
-  const head = await readIfVisible(client.get<PathView>(route, { limit: 1 }))
+  const head = await readIfVisible(
+    client.get<PathView & { readonly items: readonly EntryRow[] }>(route, { limit: 1 }),
+  )
   const { reported, fresh, same, more } = await keysToReport(client, edit, head)
   const fetchKeys = (keys: readonly string[]) =>
     Promise.all(keys.map(key => readIfVisible(client.get<KeyView>(`${route}${encodeURIComponent(key)}`))))
@@ -51,10 +55,43 @@ export async function watchEdit(
     for (const line of lines.flatMap(one => one ?? [])) io.note(line)
     if (more > 0) io.note(`and ${more} more keys`)
     if (unchanged > 0) io.note(unchanged === 1 ? '1 key unchanged' : `${unchanged} keys unchanged`)
+    const added = reported.filter(
+      (key, at) => before[at] === undefined && key in edit.set && !isFile(edit.set[key]),
+    )
+    if (head !== 'unseen' && (head?.items ?? []).every(({ value }) => isFile(value) || isSealed(value)))
+      await noteKeysOutsideFiles(io, client, job, added)
     const isUnused = job.groups.length === 0 && !(await isListed(client, path))
     if (head === undefined) io.note(`new path ${path}${isUnused ? ', no group uses it' : ''}`)
     else if (isUnused) io.note(`no group uses ${path}, so nothing rolls out`)
   }
+}
+
+function isFile(value: unknown): value is string {
+  return typeof value === 'string' && value.includes('\n')
+}
+
+/** In a group of only files and their secrets, a new key was probably meant for one of the files. */
+async function noteKeysOutsideFiles(
+  io: Session['io'],
+  client: Client,
+  { groups: [first] }: JobView,
+  added: readonly string[],
+): Promise<void> {
+  if (first === undefined || added.length === 0) return
+  const view = await readIfVisible(client.get<EffectiveView>(`${groupRoute(first.group)}/effective`))
+  if (view === undefined || view === 'unseen') return
+  const others = Object.entries(view.entries).filter(
+    ([key, value]) => !added.includes(key) && !isSealed(value),
+  )
+  const [name] = others[0] ?? []
+  if (name === undefined || !others.every(([, value]) => isFile(value))) return
+  // A template names the keys that it prints.
+  const templates = others.flatMap(([, text]) => String(text).match(/\{[{%][^\n]*/g) ?? []).join()
+  const unused = added.filter(key => !templates.includes(key))
+  if (unused.length > 0)
+    io.note(
+      `a program that reads only ${name} does not get ${unused.join(', ')}. To change that file, run: konor config edit ${view.from[name]} ${shellWord(name)}`,
+    )
 }
 
 interface KeysToReport {

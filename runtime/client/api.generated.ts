@@ -494,6 +494,7 @@ export interface EntryDiff {
   readonly after?: unknown
   /** the ConfigSet that provides the effective value after the change */
   readonly from?: string
+  readonly usedBy?: ReadonlyArray<string>
   /** in a ConfigSet's history, true if a sealed value was only re-encrypted */
   readonly resealed?: boolean
 }

@@ -16,6 +16,7 @@ async function start(t: ExecutionContext) {
   const env = { KONOR_URL: url, KONOR_API_KEY: rootKey, XDG_RUNTIME_DIR: scratch, VISUAL: '' }
   return {
     root,
+    konor: (line: string) => runKonor(home, line.split(' '), { env }),
     left: () => readdirSync(scratch),
     valueOf: async (key: string) =>
       (await root('GET', `config/shop/${encodeURIComponent(key)}?reveal=true`)).body.value,
@@ -64,4 +65,32 @@ test('a conflict or invalid JSON writes nothing, and keeps the file', async t =>
   t.deepEqual([conflict.code, await valueOf('port'), keptIn(conflict.err)], [4, '9', '82\n'])
   const invalid = await edit(`echo '{ pool: 2 }' > "$1"`, 'db')
   t.deepEqual([invalid.code, await valueOf('db'), keptIn(invalid.err)], [2, { pool: 1 }, '{ pool: 2 }\n'])
+})
+
+test('config set names the file that a new key does not reach', async t => {
+  const { root, konor } = await start(t)
+  const service = manifests(
+    'ConfigSet /web/base { entries: { app.ini: "pw = {{ values.pin }}\\nlimit = 1\\n" } }',
+    'ConfigSet /web/prod { entries: {} }',
+    'Group web { sets: [/web/base, /web/prod], policy: eventual }',
+  )
+  await root('POST', 'apply', service, { prefer: 'wait=60' })
+  const { err } = await konor('config set /web/prod limit=2 pin=7 --wait')
+  t.regex(err, /does not get limit\. .*konor config edit \/web\/base app\.ini/)
+  t.notRegex((await konor('config set /web/prod more=2 --wait')).err, /config edit/)
+})
+
+test('the diff of a key names the effective values that refer to it', async t => {
+  const { root, konor } = await start(t)
+  const entries = { 'db-host': 'a', url: 'pg://${DB_HOST}/x', old: '${DB_HOST}', literal: '$${DB_HOST}' }
+  const service = manifests(
+    `ConfigSet /web/base ${JSON.stringify({ entries })}`,
+    'ConfigSet /web/prod { entries: { old: x, replica: "${DB_HOST:-b}" } }',
+    'Group web { sets: [/web/base, /web/prod], policy: eventual }',
+  )
+  await root('POST', 'apply', service, { prefer: 'wait=60' })
+  t.regex(
+    (await konor('config set /web/base db-host=b --dry-run')).out,
+    /db-host is referenced by url, replica\n/,
+  )
 })

@@ -143,10 +143,13 @@ function groupSection(
   const title = `group/${group} (effective${variant === undefined ? '' : ` where ${variant}`})`
   if (variant !== undefined && all.length === 0) return `${io.paint('bold', title)}: no change\n`
   const others = section({ title, changes, isBrief: true }, io)
-  if (same === 0) return others
+  const uses = all
+    .map(({ key, usedBy }) => (usedBy ? visibleText(`  ${key} is referenced by ${namesText(usedBy)}\n`) : ''))
+    .join('')
+  if (same === 0) return others + uses
   const keys = same === 1 ? '1 key changes' : `${same.toLocaleString('en')} keys change`
   const sources = sourceLines(all.filter(change => reported.has(fingerprint(change))))
-  return `${others}${io.paint('bold', title)}: ${keys} as shown above\n${sources}`
+  return `${others}${io.paint('bold', title)}: ${keys} as shown above\n${sources}${uses}`
 }
 
 /** Lists the path that supplies each value, because several changed paths can have the same key. */

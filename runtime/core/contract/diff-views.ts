@@ -36,6 +36,7 @@ export const entryDiffSchema = object(
     before: anyValue,
     after: anyValue,
     from: text('the ConfigSet that provides the effective value after the change'),
+    usedBy: array(text("in a group's preview, a key whose plain value refers to this one with `${NAME}`")),
     resealed: {
       ...boolean,
       description: "in a ConfigSet's history, true if a sealed value was only re-encrypted",

@@ -42,6 +42,7 @@ import { overridingPaths } from '../../../core/planner/overriding-paths.ts'
 import { variantsOf } from '../../../../actors/domain/layering.ts'
 import { undeliveredKeys } from '../../../core/leader/job-scope.ts'
 import { type Merge, withheldKeys } from '../../../core/leader/prepare/manifests/merge-edits.ts'
+import { withReferences } from './variable-references.ts'
 
 /** Returns a prepared apply's plan and its changes to declared entries and to each group's effective configuration. */
 export function previewOf(
@@ -159,12 +160,10 @@ function groupEffects({
   layering,
 }: GroupExplanation): DiffView['groups'] {
   return [{ changes: diff }, ...variants].map((one: VariantDiff) => {
-    if (one.changes.length > 0) return { group, ...one }
     const labels = variantsOf(layering).get(one.variant ?? '')
-    const overriddenBy = overridingPaths(
-      before,
-      layersFor({ layers: after, layering, seals: undefined }, labels),
-    )
+    const layers = layersFor({ layers: after, layering, seals: undefined }, labels)
+    if (one.changes.length > 0) return { group, ...one, changes: withReferences(one.changes, layers) }
+    const overriddenBy = overridingPaths(before, layers)
     return { group, ...one, ...(overriddenBy.length > 0 && { overriddenBy }) }
   })
 }
