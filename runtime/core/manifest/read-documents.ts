@@ -140,6 +140,8 @@ function parseTokens(
   return tokens
 }
 
+const STANDARD_TAG = /tag:yaml\.org,2002:(?:binary|omap|pairs|set|timestamp)$/
+
 function reportSyntax(
   document: Document.Parsed,
   lineAt: (offset: number) => number,
@@ -149,8 +151,8 @@ function reportSyntax(
   // Warnings are unknown tags and directives. Treat them as errors, because their meaning would be lost.
   const faults = [...document.errors, ...document.warnings]
   for (const fault of faults) {
-    // The tag may be an unquoted password.
-    const isTag = fault.code === 'TAG_RESOLVE_FAILED'
+    // A tag that YAML does not define may be an unquoted password.
+    const isTag = fault.code === 'TAG_RESOLVE_FAILED' && !STANDARD_TAG.test(fault.message)
     const cause = isTag ? 'unsupported tag. Put a text that starts with ! in quotes' : fault.message
     onProblem(lineAt(fault.pos[0]), { pointer: '', message: `expected YAML 1.2 or JSON: ${cause}` })
   }
