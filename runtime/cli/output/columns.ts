@@ -2,6 +2,7 @@ import { restartKeysOf } from '../../core/contract/process-view.ts'
 import { labelsText } from '../../../actors/domain/node-labels.ts'
 import { explainKind } from '../../../actors/domain/address.ts'
 import type { ApiKeyView } from '../../core/contract/access-views.ts'
+import { accessText } from '../../core/contract/key-text.ts'
 import type { ActorDetailView, ActorView } from '../../core/contract/actor-views.ts'
 import type { DeploymentOutcome } from '../../core/contract/deployment-views.ts'
 import type { AppView, CentralView, GossipMemberView } from '../../core/contract/fleet-views.ts'
@@ -255,9 +256,4 @@ function outcomesText(groups: readonly Outcome[], namedMax = OUTCOMES_NAMED_MAX)
     .map(one => ('group' in one ? `${one.group}:${positionText(one)}` : `${one.path}:${one.outcome}`))
     .join(',')
   return more <= 0 ? text : `${text},+${more}`
-}
-
-function accessText({ readOnly, operator, exempt }: ApiKeyView): string {
-  const kind = operator ? ' (operator)' : exempt ? ' (exempt)' : ''
-  return `${readOnly ? 'read-only' : 'read-write'}${kind}`
 }

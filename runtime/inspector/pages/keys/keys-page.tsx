@@ -1,5 +1,6 @@
 import { useState } from 'preact/hooks'
 import type { ApiKeyView, NewApiKey } from '../../../core/contract/access-views.ts'
+import { accessText } from '../../../core/contract/key-text.ts'
 import type { DocumentView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { send } from '../../data/api.ts'
@@ -88,8 +89,8 @@ function NewKey({ denied }: { readonly denied: string | undefined }) {
             label="Teams"
             hint={
               teams.length === 0
-                ? 'Optional. No teams exist yet.'
-                : `Optional. Existing teams: ${namesText(teams)}.`
+                ? 'Only an operator has rights without a team.'
+                : `Only an operator has rights without a team. Existing teams: ${namesText(teams)}.`
             }
             {...field('teams')}
           />
@@ -153,7 +154,7 @@ function Keys({ denied }: { readonly denied: string | undefined }) {
               title: 'State',
               cell: ({ state }) => <Status is={state} tone={state === 'active' ? 'good' : 'quiet'} />,
             },
-            { title: 'Access', cell: ({ readOnly }) => (readOnly ? 'read-only' : 'read-write') },
+            { title: 'Access', cell: accessText },
             { title: 'Teams', cell: ({ teams }) => namesText(teams) || 'none' },
             { title: 'Created by', cell: ({ by }) => by },
             { title: 'Expires', cell: ({ expiresAt }) => <Age at={expiresAt} /> },
