@@ -21,6 +21,7 @@ export interface ApplierOptions extends BaseVariables {
   /** Set if the command reads the entries from the socket. */
   readonly variablesOnlyFor?: 'hooks' | 'nobody' | undefined
   readonly interpolation?: AllowedVariables | undefined
+  readonly exactNames?: boolean | undefined
   readonly isDev?: boolean | undefined
   readonly newFileMode?: number
   readonly check?: string | undefined

@@ -78,13 +78,23 @@ export function keysUnusableAsVariables(entries: Entries): string[] {
  */
 export function entriesAsEnvironment(entries: Entries): Record<string, string> {
   const keyOf = keysByName(entries)
-  let variables = variablesOf(keyOf, entries)
+  const variables = variablesOf(keyOf, entries)
+  const fits = bytesOfVariables(variables) <= ENVIRONMENT_MAX_BYTES
+  return checkedEnvironment(fits ? variables : variablesOf(inUpperCase(keyOf), entries))
+}
+
+/** Like `entriesAsEnvironment`, but a key such as `app.baseURL` is the only name of its variable. */
+export function entriesUnderOwnKeys(entries: Entries): Record<string, string> {
+  const unusable = Object.keys(entries).find(key => key.includes('='))
+  if (unusable !== undefined) throw invalid(`the key ${unusable} contains =`)
+  return checkedEnvironment(variablesOf(new Map(Object.keys(entries).map(key => [key, key])), entries))
+}
+
+function checkedEnvironment(variables: ReadonlyMap<string, string>): Record<string, string> {
   for (const [name, text] of variables) {
     const problem = whyUnusableAsVariable(name, text)
     if (problem !== undefined) throw invalid(problem)
   }
-  if (bytesOfVariables(variables) > ENVIRONMENT_MAX_BYTES)
-    variables = variablesOf(inUpperCase(keyOf), entries)
   const totalBytes = bytesOfVariables(variables)
   if (totalBytes > ENVIRONMENT_MAX_BYTES)
     throw invalid(`they total ${totalBytes} bytes, and the limit is ${ENVIRONMENT_MAX_BYTES}`)

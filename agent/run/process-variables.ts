@@ -2,6 +2,7 @@ import { type CborValue, isCborMap } from '../../actors/domain/canonical/cbor-va
 import {
   type Entries,
   entriesAsEnvironment,
+  entriesUnderOwnKeys,
   ENVIRONMENT_MAX_BYTES,
   keysUnusableAsVariables,
   reservedKeys,
@@ -10,10 +11,18 @@ import {
 } from './entries-as-environment.ts'
 import { keysInFolders } from './folders/folder-spec.ts'
 import type { FileSpec } from './run-command-options.ts'
+import { templateOfKey } from './templates/template-spec.ts'
 
 const KEYS_NAMED_MAX = 10
 /** Matches `values.NAME`, `values["NAME"]`, and without a name `values[variable]`, `values | …` and `values %}`. */
 const USE_OF_VALUES = /\bvalues(?:\.([\w-]+)|\[["']([^"'\n]*)|\[|\s*(?:\||-?%\}))/g
+
+export interface VariableOptions {
+  /** Replaces the references between the variables. */
+  readonly expand?: ((entries: Entries) => Entries) | undefined
+  /** Passes each entry only under its key. */
+  readonly exactNames?: boolean | undefined
+}
 
 /**
  * Returns the variables that a process and its hooks get from the entries. An entry that is too large for a variable
@@ -23,9 +32,10 @@ export function processVariables(
   values: Entries,
   files: readonly FileSpec[],
   warn: (message: string) => void,
-  expand: (entries: Entries) => Entries = entries => entries,
+  { expand = entries => entries, exactNames = false }: VariableOptions = {},
 ): Record<string, string> {
-  const reserved = reservedKeys(values)
+  const convert = exactNames ? entriesUnderOwnKeys : entriesAsEnvironment
+  const reserved = exactNames ? [] : reservedKeys(values)
   const names = reserved.map(variableName).join(', ')
   if (reserved.length > 0)
     warn(`cannot pass ${reserved.join(', ')} as ${names}, which the system reserves: rename the key`)
@@ -35,10 +45,11 @@ export function processVariables(
     ...reserved,
     ...keysWithOwnFile,
     ...keysInFolders(Object.keys(values), files),
+    ...keysOfTemplates(values, files),
     ...keysThatHideProperties(values, files),
   ])
   const whole = files.find(hasAllEntries)
-  if (whole === undefined && !files.some(selectsEntries)) return entriesAsEnvironment(expand(given))
+  if (whole === undefined && !files.some(selectsEntries)) return convert(expand(given))
   const onlyIn = (subject: string): string =>
     whole
       ? `${subject} only in ${whole.path}`
@@ -47,8 +58,7 @@ export function processVariables(
   if (beyond.length > 0)
     warn(`the value of ${beyond.join(', ')} does not fit in an environment variable: ${onlyIn('it is')}`)
   const rest = withoutKeys(given, beyond)
-  if (Buffer.byteLength(JSON.stringify(rest)) <= ENVIRONMENT_MAX_BYTES / 2)
-    return entriesAsEnvironment(expand(rest))
+  if (Buffer.byteLength(JSON.stringify(rest)) <= ENVIRONMENT_MAX_BYTES / 2) return convert(expand(rest))
   warn(`the entries are too large for environment variables: ${onlyIn('they are')}`)
   return {}
 }
@@ -56,6 +66,12 @@ export function processVariables(
 function namedKeys(file: FileSpec): readonly string[] {
   if ('key' in file) return [file.key]
   return 'format' in file ? (file.keys ?? []) : []
+}
+
+/** The secrets of an imported file were no variables before the import. */
+function keysOfTemplates(values: Entries, files: readonly FileSpec[]): string[] {
+  const templates = new Set(files.flatMap(file => ('template' in file ? namedKeys(file) : [])))
+  return Object.keys(values).filter(key => templates.has(templateOfKey(key) ?? ''))
 }
 
 function hasAllEntries(file: FileSpec): boolean {

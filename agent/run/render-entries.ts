@@ -129,8 +129,12 @@ function withDots(entries: Entries, above: string): [string, string][] {
 /** Renders a Java `.properties` file. Non-ASCII characters are escaped so that every Java version can read them. */
 function propertiesText(entries: Entries): string {
   return withUniqueKeys(Object.entries(entries).flatMap(([key, value]) => springProperties(key, value)))
-    .map(([key, text]) => `${escaped(key, /[\\=:#! ]/g)}=${escaped(text, /\\|^ /g)}\n`)
+    .map(([key, text]) => `${escaped(key, /[\\=:#! ]/g)}=${propertiesValue(text)}\n`)
     .join('')
+}
+
+export function propertiesValue(text: string): string {
+  return escaped(text, /\\|^ /g)
 }
 
 /**

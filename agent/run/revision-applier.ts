@@ -340,7 +340,7 @@ export class RevisionApplier {
     const expand = interpolation && ((entries: Entries) => interpolate(entries, interpolation, isSecret))
     const variables = isDev
       ? devVariables(exported, environment, warn)
-      : processVariables(exported, files, warn, expand)
+      : processVariables(exported, files, warn, { expand, exactNames: this.#options.exactNames })
     const rendered = await renderFiles(
       files,
       values,

@@ -70,6 +70,8 @@ export interface RunCommandOptions {
   readonly cleanEnvironment?: boolean
   /** Set to replace `${NAME}` in the variables. */
   readonly interpolation?: AllowedVariables | undefined
+  /** Pass each entry only under its key, and not also in upper case. */
+  readonly exactNames?: boolean | undefined
   /** Variables for the command and its hooks, even with `cleanEnvironment`. */
   readonly ownVariables?: Readonly<Record<string, string>>
   /** Set if the command reads the entries from the socket. It names who still gets them as variables. */

@@ -56,6 +56,7 @@ async function runWithServedValues(
     otherFiles: options.otherFiles,
     isDev: options.isDev,
     interpolation: options.interpolation,
+    exactNames: options.exactNames,
     clock,
     onEnded: exit => finish(exitCodeOf(exit)),
     warn: print,

@@ -36,7 +36,7 @@ export interface SupervisedCommandOptions
       ApplierOptions,
       'secrets' | 'otherFiles' | 'kindOf' | 'hasQueuedRevision' | 'oldFault' | 'variablesOnlyFor'
     >,
-    Pick<ApplierOptions, 'fixedVariables' | 'holdsRequests' | 'interpolation'>,
+    Pick<ApplierOptions, 'fixedVariables' | 'holdsRequests' | 'interpolation' | 'exactNames'>,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
   readonly log?: AccessLog | undefined

@@ -34,7 +34,7 @@ const CONNECT_TIMEOUT_MS = 10_000
 const RETRY_MS = 5_000
 
 type Shared = 'group' | 'socket' | 'check' | 'reload' | 'verify' | 'settleMs' | 'cleanEnvironment' | 'print'
-type VariableOptions = 'environment' | 'ownVariables' | 'interpolation'
+type VariableOptions = 'environment' | 'ownVariables' | 'interpolation' | 'exactNames'
 type RequestOptions = 'scrape' | 'scrapeMetric' | 'accessLog' | 'accessLogFormat'
 type FileOptions = 'fileKeys' | 'template' | 'folder' | 'otherFiles' | 'fileMode' | 'fileOwner' | 'onDrift'
 

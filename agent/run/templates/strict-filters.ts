@@ -1,6 +1,7 @@
 import { filters, toValue } from 'liquidjs'
 import { ARITHMETIC_FILTERS } from './arithmetic-filters.ts'
 import { type FilterCall, LIST_FILTERS, SELECTION_NAMES } from './list-filters.ts'
+import { literal, LITERAL_STYLES } from './literal-filter.ts'
 import { PARSING_FILTERS } from './parsing-filters.ts'
 import { QUOTING_FILTERS, TemplateValueError } from './quoting-filters.ts'
 import {
@@ -45,6 +46,7 @@ const SIGNATURES: readonly (readonly [names: string, ...Signature])[] = [
   ['raw yaml toml shell postgresql haproxy url', [ANY]],
   ['json jsonify inspect', [ANY], [COUNT]],
   ['nginx', [ANY], [oneOf('variables')]],
+  ['literal', [TEXT, oneOf(...LITERAL_STYLES)]],
 
   ['abs ceil floor to_integer', [NUMBER]],
   ['plus minus times modulo at_least at_most', [NUMBER, NUMBER]],
@@ -81,6 +83,7 @@ const IMPLEMENTATIONS: Readonly<Record<string, unknown>> = {
   ...LIST_FILTERS,
   ...PARSING_FILTERS,
   ...QUOTING_FILTERS,
+  literal,
   raw: (value: unknown) => value,
   to_integer: Math.trunc,
 }

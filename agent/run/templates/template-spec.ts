@@ -46,6 +46,11 @@ export function templateText(source: TemplateSource, values: Snapshot['values'])
   return typeof text === 'string' ? text.replaceAll(/^\uFEFF|\r(?=\n|$)/g, '') : undefined
 }
 
+/** Returns the template entry that a key is named after: `app.ini` for `app.ini:password`. */
+export function templateOfKey(key: string): string | undefined {
+  return /^([^:]+):./.exec(key)?.[1]
+}
+
 /** The decoder removes a byte order mark. */
 function decode(bytes: Buffer): string {
   if (bytes[0] === 0xfe && bytes[1] === 0xff) bytes.swap16()

@@ -35,6 +35,7 @@ interface RunOptions {
   readonly onDrift?: string
   readonly once?: true
   readonly cleanEnv?: true
+  readonly exactNames?: true
   readonly interpolate?: string | true
   readonly spread?: string
   readonly settle?: string
@@ -106,6 +107,10 @@ export function declareRun(program: CliCommand): void {
       'run the command once, outside rollouts; without a command, exit when the files are written',
     )
     .option('--clean-env', 'pass only the entries and basic variables such as PATH, HOME and LANG')
+    .option(
+      '--exact-names',
+      'pass each entry only under its own key, such as app.baseURL, and not in upper case',
+    )
     .option(
       '--interpolate [names]',
       "replace ${NAME} and ${NAME:-default} in a variable by the group's variable; --interpolate=A,B also allows these inherited variables",

@@ -44,7 +44,8 @@ export const SCAN_LENGTH_MAX = 256 * 1_024
 const PLACEHOLDER =
   /\$\{[\w.-]+(?::?[-+=]?|:?\?[^}]*)\}|\$\([^)]*\)|\{\{[^}]*\}\}|^\$[A-Z_][A-Z\d_]*$|^%\w+%$|^<[^<>]*>$|^[*•.]+$|^[xX]{3,}$/g
 /** A template's output of a variable, such as `{{ values.password | shell }}`. Its spaces would end a setting. */
-const TEMPLATE_OUTPUT = /\{\{-? {0,4}[\w.][\w.[\]"'-]{0,99} {0,4}(?:\|[^{}"'=\n]{0,99}|-)?\}\}/g
+const TEMPLATE_OUTPUT =
+  /\{\{-? {0,4}[\w.][\w.[\]"'-]{0,99} {0,4}(?:\|[^{}"'=\n]{0,99}|-)?\}\}|\{\{ values\["[\w.:-]{1,256}"\] \| literal: "[a-z-]{1,16}" \}\}/g
 const PLACEHOLDER_LENGTH_MAX = 1_000
 const NOTHING = /^(?:true|false|yes|no|on|off|null|none|undefined)?$/i
 const REFERENCE = /^(?:[a-z][a-z\d+.-]{0,30}:\/\/|vault:|arn:|ENC\[|\{cipher\}|\$ANSIBLE_VAULT)/i
