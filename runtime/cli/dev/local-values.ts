@@ -1,3 +1,4 @@
+import process from 'node:process'
 import { pathsFor } from '../../../actors/domain/layering.ts'
 import { layersOf } from '../../core/governance/merged-values.ts'
 import type {
@@ -16,7 +17,8 @@ import {
   valuesOf,
 } from '../../core/planner/resolve-bundle.ts'
 import { listKeys } from '../../../agent/run/process-variables.ts'
-import { withoutKeys } from '../../../agent/run/entries-as-environment.ts'
+import { variableName, withoutKeys } from '../../../agent/run/entries-as-environment.ts'
+import { templateOfKey } from '../../../agent/run/templates/template-spec.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { usageError } from '../arguments.ts'
 import type { ExpandedSource } from '../entries-from.ts'
@@ -24,6 +26,8 @@ import type { Finding } from '../validate/document-findings.ts'
 import { flagProblems } from '../../core/manifest/flags/check-flag.ts'
 import { mergeViolations, schemaViolations, entriesByPath } from '../validate/schema-findings.ts'
 import { refuseInvalid } from '../validate/validate-manifests.ts'
+
+const PLACEHOLDER = 'sealed'
 
 /** What a node would receive if these manifests were committed. */
 export interface LocalValues {
@@ -45,14 +49,27 @@ export function localValues(
   const layers = layersOf(group, labels, path => sets.get(path) ?? {})
   const merged = valuesOf(layerEntries(layers))
   const sealed = Object.keys(merged).filter(key => needsSealedValue(key, layers))
-  const values = withoutKeys(merged, sealed)
-  if (sealed.length > 0)
-    warnings.push(`not serving ${listKeys(sealed)}, because only central can decrypt a sealed value`)
+  const plain = withoutKeys(merged, sealed)
+  const ofFiles = sealed.filter(key => typeof plain[templateOfKey(key) ?? ''] === 'string')
+  const values = { ...plain, ...localSecrets(ofFiles, warnings) }
+  const omitted = sealed.filter(key => !ofFiles.includes(key))
+  if (omitted.length > 0)
+    warnings.push(`not serving ${listKeys(omitted)}, because only central can decrypt a sealed value`)
   const { overrides = [] } = group.layering ?? {}
   for (const [key, value] of Object.entries(labels))
     if (overrides.length > 0 && !overrides.some(({ where }) => where[key] === value))
       warnings.push(`no override of group ${name} selects ${key}=${value}`)
   return { values, bundle: resolveBundle(name, [{ path: name, entries: values }]), warnings }
+}
+
+/** A template fails without one of its secrets, so each gets the value of its variable, or a placeholder. */
+function localSecrets(keys: readonly string[], warnings: string[]): Entries {
+  const unset = keys.filter(key => process.env[variableName(key)] === undefined)
+  if (unset.length > 0)
+    warnings.push(
+      `serving "${PLACEHOLDER}" for ${listKeys(unset)}, because only central can decrypt a sealed value. For a local value, set ${listKeys(unset.map(variableName))}`,
+    )
+  return Object.fromEntries(keys.map(key => [key, process.env[variableName(key)] ?? PLACEHOLDER]))
 }
 
 function groupNamed(name: string, documents: readonly ManifestDocument[]): GroupDocument {
