@@ -97,8 +97,8 @@ export async function startTestCentral(t: TeardownContext, more: Partial<Central
 export type TestCentral = Awaited<ReturnType<typeof startTestCentral>>
 
 /** Starts a central, and returns a `konor` that runs as a child process with its address and root key. */
-export async function konorWithServer(t: TeardownContext) {
-  const central = await startTestCentral(t)
+export async function konorWithServer(t: TeardownContext, more: Partial<CentralOptions> = {}) {
+  const central = await startTestCentral(t, more)
   const home = tempDir(t)
   const env = { KONOR_URL: central.url, KONOR_API_KEY: central.rootKey }
   const konor = (args: readonly string[], options: RunOptions = {}) =>

@@ -7,6 +7,14 @@ import { type FileFindings, lineFinder } from './file-findings.ts'
 const LINE =
   /^[^\S\n]*(?!#)(?=\S)(?:(?:export[^\S\n]+)?([^\s=#'"`:]+)[^\S\n]*(?:=|:(?=[^\S\n]))[^\S\n]*(?:'([^']*)'|"((?:[^"\\]|\\[^])*)")?)?(.*)$/gm
 
+const ESCAPE = /\\([\\"$`nr])/g
+
+export interface EnvAssignment {
+  readonly name: string
+  /** The value, split at each `$` that quotes or a backslash make literal. */
+  readonly parts: readonly string[]
+}
+
 const NOTES = {
   dollar: '$ is imported literally, but shells and Docker Compose expand it. Single quotes prevent that',
   backslashes: 'backslashes are read as a shell reads them; some parsers differ',
@@ -15,9 +23,13 @@ const NOTES = {
 /**
  * Parses a `.env` file. Node's and Python's dotenv, Docker Compose, `node --env-file` and shells mostly agree. A line
  * that any of them would truncate or silently skip is rejected. As in all of them, the last value of a duplicate name
- * wins.
+ * wins. A caller with `onAssignment` handles each `$` itself.
  */
-export function readEnv(text: string, findings: FileFindings): Record<string, string> {
+export function readEnv(
+  text: string,
+  findings: FileFindings,
+  onAssignment?: (assignment: EnvAssignment) => void,
+): Record<string, string> {
   const variables = new Map<string, { readonly line: number; readonly value: string }>()
   const lineAt = lineFinder(text)
   for (const { index, 1: name, 2: single, 3: double, 4: rest = '' } of text.matchAll(LINE)) {
@@ -27,13 +39,16 @@ export function readEnv(text: string, findings: FileFindings): Record<string, st
       findings.refuse(line, `${what}: fix the line, or comment it out with #`)
       continue
     }
-    const inQuotes = single ?? double?.replaceAll(/\\([\\"$`nr])/g, unescaped)
+    const inQuotes = single ?? double?.replaceAll(ESCAPE, unescaped)
     if (/\\[\\"$`'abftv]/.test(double ?? '') || /\\(\\|$)/.test(single ?? ''))
       findings.warn(name, NOTES.backslashes)
     const fault = inQuotes === undefined ? unquotedValueError(name, rest) : trailingTextError(name, rest)
     if (fault !== undefined) findings.refuse(line, fault)
     const value = inQuotes ?? (rest.split(/\s#/, 1)[0] ?? '').trimEnd()
-    if (single === undefined && /\$[A-Za-z_]/.test(value)) findings.warn(name, NOTES.dollar)
+    if (onAssignment === undefined && single === undefined && /\$[A-Za-z_]/.test(value))
+      findings.warn(name, NOTES.dollar)
+    const parts = double?.split(/(?<=(?<!\\)(?:\\\\)*)\\\$/).map(part => part.replaceAll(ESCAPE, unescaped))
+    onAssignment?.({ name, parts: single?.split('$') ?? parts ?? [value] })
     const earlier = variables.get(name)
     if (earlier !== undefined && earlier.value !== value)
       findings.warn(name, `defined on lines ${earlier.line} and ${line}; the last value is used`)

@@ -194,7 +194,7 @@ const EXPANDED_LENGTH_MAX = 1024 * 1024
  * Expands references between the variables of a `.env` file, as Python's `load_dotenv()` does. A reference to an
  * undefined variable stays literal unless it has a default.
  */
-function expandReferences(variables: Readonly<Record<string, string>>): Record<string, string> {
+export function expandReferences(variables: Readonly<Record<string, string>>): Record<string, string> {
   let length = 0
   const expand = (text: string, within: readonly string[]): string =>
     text.replaceAll(REFERENCE, (reference, name: string, otherwise?: string) => {

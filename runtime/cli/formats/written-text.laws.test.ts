@@ -61,7 +61,10 @@ const ROUND_TRIPS: Record<string, (entries: Texts) => unknown> = {
   'a YAML document of one text': ({ A, Z }) => ({ A: parseYaml(yamlText(A)), Z }),
   'an exported manifest': entries => entriesOfManifest(yamlText({ spec: { entries } })),
   'a manifest of konor init': entries => {
-    const [base] = serviceManifests(serviceNamed('shop', 'prod'), '.', { entries, namespace: undefined })
+    const [base] = serviceManifests(serviceNamed('shop', 'prod'), '.', {
+      sets: new Map([['/shop/base', entries]]),
+      namespace: 'none',
+    })
     return entriesOfManifest(base?.text)
   },
   'a Kubernetes object': entries => parseYaml(manifestText({ data: entries }), { version: '1.1' }).data,

@@ -1,12 +1,14 @@
+import { execFile } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
 import { konorWithServer, manifests } from '../../../simulations/kit/central.test.kit.ts'
 
 const PASSWORD = 'Xk3v9QpL2mZ8wR4t'
 
-async function setup(t: ExecutionContext) {
-  const central = await konorWithServer(t)
+async function setup(t: ExecutionContext, closesAccess = true) {
+  const central = await konorWithServer(t, { closesAccess })
   const { home, root } = central
   writeFileSync(join(home, '.env'), `LIMIT=100\nDB_PASSWORD=${PASSWORD}\n`)
   const apply = async (...lines: string[]) =>
@@ -79,7 +81,7 @@ test('writes and applies the manifests, and prints a command for each environmen
 test('an environment overrides one setting of a section, and keeps the others', async t => {
   const { home, konor } = await setup(t)
   writeFileSync(join(home, 'app.ini'), `[db]\nhost = shared\npassword = ${PASSWORD}\n`)
-  t.like(await konor(['init', 'shop', 'app.ini']), { code: 0 })
+  t.like(await konor(['init', 'shop', 'app.ini', '--split', '--shared']), { code: 0 })
   const { code, out, err } = await konor([
     'config',
     'set',
@@ -130,7 +132,13 @@ test('rejects bad names and files', async t => {
   await refuses(['shop', '--environments', 'prod,prod'], /only once/)
   await refuses(['shop', '.env', 'missing.conf'], /cannot read missing.conf: no such file/)
   writeFileSync(join(home, 'app.json'), `{ "password": "${PASSWORD}"\n "a": 1 }`)
-  await refuses(['shop', 'app.json'], /app.json as json: line 2[^]*Nothing was written/)
+  await refuses(['shop', 'app.json', '--split'], /app.json as json: line 2[^]*Nothing was written/)
+  await refuses(['shop', 'app.json', '--split', '--whole'], /cannot be combined/)
+  writeFileSync(join(home, 'db.env'), `DATABASE_URL=postgres://shop:${PASSWORD}@db/shop\n`)
+  await refuses(
+    ['shop', 'db.env'],
+    /DATABASE_URL in db.env[^]*staging=FILE[^]*--environments prod[^]*--shared/,
+  )
 })
 
 test("needs the right to create groups without an approval, and gives them to the service's Namespace", async t => {
@@ -145,4 +153,86 @@ test("needs the right to create groups without an approval, and gives them to th
   await refuses(['blog', '.env'], /requires publisher/, env)
   t.like(await konor(['init', 'shop', '.env'], { env }), { code: 0 })
   t.regex(readFileSync(join(home, 'config/shop-prod.yaml'), 'utf8'), /namespace: \/shop/)
+})
+
+test("an operator's command creates the Namespace, whose team gets that service alone", async t => {
+  const { home, konor, root, apply } = await setup(t)
+  const { err: notes } = await konor(['init', 'shop', '.env'])
+  t.regex(notes, /konor key create NAME --team shop/)
+  t.notRegex(notes, /warning: Namespace/)
+  t.like(await konor(['init', 'blog', '.env', '--dir', 'blog']), { code: 0 })
+  const env = { KONOR_API_KEY: (await root('POST', 'keys', { name: 'ana', teams: ['shop'] })).body.key }
+  for (const args of [
+    'config set /shop/base LIMIT=5',
+    'diff -f config',
+    'apply -f config',
+    'token create shop-prod',
+  ]) {
+    const { code, err } = await konor(args.split(' '), { env })
+    t.is(code, 0, err)
+  }
+  t.not((await konor(['config', 'get', '/blog/base/LIMIT'], { env })).code, 0)
+
+  const removal = await konor(['delete', '-f', 'blog'])
+  t.is(removal.code, 0, removal.err)
+
+  // This Namespace would inherit the role.
+  await apply('Namespace /news/billing { approvals: 1 }')
+  t.like(await konor(['init', 'news', '.env']), { code: 0 })
+  t.notRegex(readFileSync(join(home, 'config/news-base.yaml'), 'utf8'), /Namespace/)
+})
+
+test('an upgraded cluster without strict access gets no Namespace', async t => {
+  const { home, konor } = await setup(t, false)
+  t.like(await konor(['init', 'shop', '.env']), { code: 0 })
+  t.notRegex(readFileSync(join(home, 'config/shop-base.yaml'), 'utf8'), /Namespace/)
+})
+
+test('the printed commands and konor dev give the program its file and its variables', async t => {
+  const { home, konor } = await setup(t)
+  const yaml = (password: string): string => `# {{ name }}\r\ntls: 1.0\r\npassword: ${password}\r\n`
+  writeFileSync(join(home, 'app.yaml'), yaml(PASSWORD))
+  writeFileSync(join(home, '.env'), 'app.url=x://u:${PIN}@h\n')
+  for (const name of ['staging', 'production']) writeFileSync(join(home, `.env.${name}`), `PIN=${name}-1\n`)
+  const init = await konor([
+    'init',
+    'shop',
+    'app.yaml',
+    '.env',
+    '.env.staging',
+    '.env.production',
+    '-o',
+    'json',
+  ])
+  t.is(init.code, 0, init.err)
+  const manifests = readdirSync(join(home, 'config')).map(name => readFileSync(join(home, 'config', name)))
+  t.notRegex(manifests.join(''), new RegExp(`${PASSWORD}|staging-1|production-1`))
+  t.like(await konor(['validate', '-f', 'config/', '--strict']), { code: 0 })
+
+  const program = `const variables = Object.entries(process.env).filter(([name]) => /^app|^pin/i.test(name))
+    console.log(JSON.stringify([fs.readFileSync('app.yaml', 'utf8'), Object.fromEntries(variables)]))`
+  const run = async (command: string, more: Record<string, string> = {}): Promise<unknown> => {
+    const line = command.replaceAll('konor ', '"$NODE" "$MAIN" ').replace('./shop', '"$NODE" -e "$PROGRAM"')
+    const paths = { NODE: process.execPath, MAIN: join(import.meta.dirname, '../main.js'), HOME: home }
+    const env = {
+      ...paths,
+      PATH: process.env.PATH,
+      KONOR_URL: 'http://127.0.0.1:1',
+      PROGRAM: program,
+      ...more,
+    }
+    return JSON.parse((await promisify(execFile)('sh', ['-c', line], { cwd: home, env })).stdout)
+  }
+  const [staging, prod] = JSON.parse(init.out).groups as [{ command: string }, { command: string }]
+  const variables = (PIN: string): object => ({ PIN, 'app.url': `x://u:${PIN}@h` })
+  t.like(await konor(['config', 'set', '/shop/base', `app.yaml:password="it's: #1`, '--wait']), { code: 0 })
+  t.notRegex((await konor(['config', 'get', '/shop/base/app.yaml:password'])).out, /it's/)
+  t.deepEqual(await run(staging.command), [yaml(String.raw`"\"it's: #1"`), variables('staging-1')])
+  t.deepEqual(await run(prod.command), [yaml(String.raw`"\"it's: #1"`), variables('production-1')])
+
+  const dev = prod.command
+    .replace(/^.*--join/, 'konor dev -f config --group shop-prod -- konor run --once --group shop-prod')
+    .replace('--interpolate', '--interpolate=PIN')
+  t.like(await run(dev, { PIN: 'a' }), [yaml('sealed')])
+  t.like(await run(dev, { PIN: 'a', APP_YAML_PASSWORD: 'mine' }), [yaml('mine'), variables('a')])
 })

@@ -18,19 +18,14 @@ import { PORT_HINT } from '../port-hint.ts'
 import { configRoute } from '../resources/config-sets.ts'
 import type { Session } from '../session.ts'
 import { checkDirectory, writeManifests } from './manifest-directory.ts'
-import {
-  entriesOf,
-  fileArguments,
-  type FileOptions,
-  readServiceFiles,
-  type ServiceFile,
-} from './service-files.ts'
+import { type ImportOptions, importFiles, type ServiceValues } from './import-files.ts'
 import { type Service, serviceManifests, serviceNamed } from './service-manifests.ts'
+import { namespaceUse } from './service-namespace.ts'
 
 const APPLY_ROUTE = '/api/v1/apply'
 const KEYS_NAMED_MAX = 20
 
-export interface InitOptions extends FileOptions {
+export interface InitOptions extends ImportOptions {
   readonly environments: string
   readonly dir: string
   readonly port?: string
@@ -39,7 +34,7 @@ export interface InitOptions extends FileOptions {
 
 /** What the printed `konor run` commands are made of. */
 interface Launch {
-  readonly files: readonly ServiceFile[]
+  readonly values: ServiceValues
   readonly port: string | undefined
 }
 
@@ -54,14 +49,14 @@ export async function initService(
   const { dir, port } = options
   if (port !== undefined) checkPort(port)
   const service = serviceNamed(name, options.environments)
-  const files = await readServiceFiles(paths, options, text => io.note(text))
-  await checkDirectory(dir, serviceManifests(service, dir, { entries: {}, namespace: undefined }))
+  const values = await importFiles(service, paths, options, text => io.note(text))
+  await checkDirectory(dir, serviceManifests(service, dir, { sets: new Map(), namespace: 'none' }))
   const client = session.client()
-  const owner = await unlessMissing(client.get(`/api/v1/namespaces/${encodeURIComponent(`/${name}`)}`))
+  const namespace = await namespaceUse(client, name)
   const manifests = serviceManifests(service, dir, {
-    entries: await sealedEntries(client, service, files),
-    namespace: owner === undefined ? undefined : `/${name}`,
-    hasMaps: Object.values(entriesOf(files)).some(isMergeable),
+    sets: await sealedSets(client, values),
+    namespace,
+    hasMaps: [...values.sets.values()].some(entries => Object.values(entries).some(isMergeable)),
   })
   const body = { type: SOURCES_MEDIA_TYPE, text: JSON.stringify({ sources: manifests }) }
   // The plan's digest makes the apply fail if someone takes one of the names after this check.
@@ -71,24 +66,26 @@ export async function initService(
       throw withApprovalsHelp(thrown, name)
     })
   await refuseExisting(client, service)
-  if (options.dryRun === true) return printManifests(session, manifests, files)
+  if (options.dryRun === true) return printManifests(session, manifests, values)
   const removeManifests = writeManifests(dir, manifests)
   const job = await client
     .write<JobView>('POST', APPLY_ROUTE, { body, query: { plan: plan.digest } })
     .catch((thrown: unknown) => {
       if (thrown instanceof RemoteError && thrown.problem.status < 500) removeManifests()
-      else printRemainingSteps(session, service, { files, port }, [`konor apply -f ${shellWord(dir)}`])
+      else printRemainingSteps(session, service, { values, port }, [`konor apply -f ${shellWord(dir)}`])
       throw thrown
     })
   printWarnings(io, job)
   io.note(`wrote and applied ${manifests.map(({ file }) => file).join(', ')}`)
   printJobStatus(io, job)
-  printFileNotes(session, files)
+  printFileNotes(session, values)
+  if (namespace === 'new' || namespace === 'new-with-team')
+    io.note(`to give a colleague this service alone, run: konor key create NAME --team ${name}`)
   const tokens = await createTokens(client, service).catch((thrown: unknown) => {
-    printRemainingSteps(session, service, { files, port }, [])
+    printRemainingSteps(session, service, { values, port }, [])
     throw thrown
   })
-  await printCommands(session, service, { files, port }, tokens, manifests)
+  await printCommands(session, service, { values, port }, tokens, manifests)
 }
 
 /** The help of `konor run` does not fit this command. */
@@ -109,17 +106,17 @@ function withApprovalsHelp(thrown: unknown, name: string): unknown {
   })
 }
 
-async function sealedEntries(
-  client: Client,
-  { basePath: path }: Service,
-  files: readonly ServiceFile[],
-): Promise<Entries> {
-  const entries = entriesOf(files)
-  const keys = new Set(files.flatMap(({ secrets }) => secrets))
-  if (keys.size === 0) return entries
-  const secrets = Object.fromEntries(Object.entries(entries).filter(([key]) => keys.has(key)))
-  const sealed = await client.post<{ entries: Entries }>('/api/v1/seal/values', { path, entries: secrets })
-  return { ...entries, ...sealed.entries }
+/** A sealed value is bound to the path of its ConfigSet. */
+async function sealedSets(client: Client, { sets, secrets }: ServiceValues): Promise<Map<string, Entries>> {
+  const sealed = new Map(sets)
+  for (const [path, entries] of sets) {
+    const own = Object.entries(entries).filter(([key]) => secrets.includes(key))
+    if (own.length === 0) continue
+    const body = { path, entries: Object.fromEntries(own) }
+    const answer = await client.post<{ entries: Entries }>('/api/v1/seal/values', body)
+    sealed.set(path, { ...entries, ...answer.entries })
+  }
+  return sealed
 }
 
 async function refuseExisting(client: Client, { basePath, environments }: Service): Promise<void> {
@@ -151,10 +148,12 @@ async function createTokens(client: Client, { environments }: Service): Promise<
   return tokens
 }
 
-function runCommand({ name }: Service, { files, port }: Launch, token: string): string {
-  const flags = fileArguments(files).map(({ flag, value }) => `${flag} ${shellWord(value)} `)
-  if (port !== undefined) flags.unshift(`--port ${shellWord(port)} `)
-  return `KONOR_TOKEN=${token} konor run --join ${flags.join('')}-- ./${name}`
+function runCommand({ name }: Service, { values, port }: Launch, group: string, token: string): string {
+  const flags = [
+    ...(port === undefined ? [] : [`--port ${shellWord(port)}`]),
+    ...(values.flags.get(group) ?? []),
+  ]
+  return [`KONOR_TOKEN=${token} konor run --join`, ...flags, `-- ./${name}`].join(' ')
 }
 
 function tokenCommands({ environments }: Service): readonly string[] {
@@ -164,31 +163,26 @@ function tokenCommands({ environments }: Service): readonly string[] {
 async function printManifests(
   session: Session,
   manifests: readonly ManifestSource[],
-  files: readonly ServiceFile[],
+  values: ServiceValues,
 ): Promise<void> {
   await session.print({
     data: { dryRun: true, manifests },
     names: manifests.map(({ file }) => file),
     text: () => manifests.map(({ file, text }) => `# ${file}\n${text}`).join('---\n'),
   })
-  printFileNotes(session, files)
+  printFileNotes(session, values)
   session.io.note('dry run: nothing was written or applied. Run the command again without --dry-run')
 }
 
-function printFileNotes({ io }: Session, files: readonly ServiceFile[]): void {
-  const secrets = formatNames(
-    files.flatMap(file => file.secrets),
-    KEYS_NAMED_MAX,
-  )
-  if (files.length > 0)
+function printFileNotes({ io }: Session, { sets, secrets, writtenPaths }: ServiceValues): void {
+  const sealed =
+    secrets.length === 0 ? 'no value looks like a secret' : `sealed ${formatNames(secrets, KEYS_NAMED_MAX)}`
+  if ([...sets.values()].some(entries => Object.keys(entries).length > 0))
+    io.note(`${sealed}. Check the plain values before you commit them`)
+  for (const path of writtenPaths)
     io.note(
-      `${secrets === '' ? 'no value looks like a secret' : `sealed ${secrets}`}. Check the plain values before you commit them`,
+      `konor run overwrites ${path} with the group's values, and saves the original first. Nodes on one machine each need their own path`,
     )
-  for (const { path, form } of files)
-    if (form !== 'variables')
-      io.note(
-        `konor run overwrites ${path} with the group's values${form === 'keys' ? ', without your comments' : ''}, and saves the original first. Nodes on one machine each need their own path in --file`,
-      )
 }
 
 /** After a failure in the middle, `konor init` cannot run again, because its files exist. */
@@ -198,7 +192,10 @@ function printRemainingSteps(
   launch: Launch,
   first: readonly string[],
 ): void {
-  const steps = [...first, ...tokenCommands(service), runCommand(service, launch, 'TOKEN')]
+  const commands = new Set(
+    service.environments.map(({ group }) => runCommand(service, launch, group, 'TOKEN')),
+  )
+  const steps = [...first, ...tokenCommands(service), ...commands]
   io.note(`the manifests were written. To finish, run:\n${steps.map(step => `  ${step}`).join('\n')}`)
 }
 
@@ -210,7 +207,10 @@ async function printCommands(
   manifests: readonly ManifestSource[],
 ): Promise<void> {
   const { io } = session
-  const groups = tokens.map(token => ({ ...token, command: runCommand(service, launch, token.token) }))
+  const groups = tokens.map(token => ({
+    ...token,
+    command: runCommand(service, launch, token.group, token.token),
+  }))
   const local = tokens.find(isLocalToken)
   if (local !== undefined)
     io.note(

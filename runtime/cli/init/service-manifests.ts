@@ -5,6 +5,7 @@ import type { ManifestSource } from '../../core/manifest/manifest-document.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { yamlText } from '../../lib/text/yaml-text.ts'
 import { invalidValue, usageError } from '../arguments.ts'
+import type { NamespaceUse } from './service-namespace.ts'
 
 const NAME_RULE = 'lowercase letters, digits, "-", "." and "_", with a letter or digit at each end'
 
@@ -42,18 +43,17 @@ export function serviceNamed(name: string, list: string): Service {
 }
 
 interface Contents {
-  /** With every secret sealed. */
-  readonly entries: Entries
-  /** The Namespace that owns the groups. */
-  readonly namespace: string | undefined
-  /** Whether an entry is a map, such as a section. Sealing hides that in `entries`. */
+  /** The entries by the path of their ConfigSet, with every secret sealed. */
+  readonly sets: ReadonlyMap<string, Entries>
+  readonly namespace: NamespaceUse
+  /** Whether an entry is a map, such as a section. Sealing hides that in `sets`. */
   readonly hasMaps?: boolean
 }
 
 /** Returns one file for the shared values, and one for each environment. */
 export function serviceManifests(service: Service, dir: string, contents: Contents): ManifestSource[] {
   return [
-    { file: join(dir, `${service.name}-base.yaml`), text: baseText(service, contents.entries) },
+    { file: join(dir, `${service.name}-base.yaml`), text: baseText(service, contents) },
     ...service.environments.map((environment, at) => ({
       file: join(dir, `${environment.group}.yaml`),
       text: environmentText(service, environment, service.environments[at - 1], contents),
@@ -61,15 +61,35 @@ export function serviceManifests(service: Service, dir: string, contents: Conten
   ]
 }
 
-function baseText({ name, basePath }: Service, entries: Entries): string {
+function baseText({ name, basePath }: Service, { sets, namespace }: Contents): string {
+  const base = `# The values of ${name} in every environment. A change here reaches the environments in order.
+${configSetText(basePath, sets.get(basePath))}`
+  if (namespace === 'none' || namespace === 'existing') return base
+  const team = `---
+apiVersion: konorkestra/v1
+kind: Team
+metadata: { name: ${scalar(name)} }
+spec: { members: [] }
+`
+  return `${base}---
+# Who may change ${name}. To add a colleague: konor key create ana --team ${name}
+apiVersion: konorkestra/v1
+kind: Namespace
+metadata: { path: /${name} }
+spec:
+  roles: { admin: [${scalar(name)}] }
+  approvals: 0
+${namespace === 'new' ? '' : team}`
+}
+
+function configSetText(path: string, entries: Entries = {}): string {
   const sealing = Object.values(entries).some(isSealed)
-    ? `# A $sealed value is encrypted, so you can commit it. To replace one: konor seal value ${basePath} KEY=@FILE\n`
+    ? `# A $sealed value is encrypted, so you can commit it. To replace one: konor seal value ${path} KEY=@FILE\n`
     : ''
   const values = Object.keys(entries).length === 0 ? ' {}\n' : `\n${indented(yamlText(entries))}`
-  return `# The values of ${name} in every environment. A change here reaches the environments in order.
-${sealing}apiVersion: konorkestra/v1
+  return `${sealing}apiVersion: konorkestra/v1
 kind: ConfigSet
-metadata: { path: ${basePath} }
+metadata: { path: ${path} }
 spec:
   entries:${values}`
 }
@@ -82,7 +102,7 @@ function environmentText(
   { name, basePath }: Service,
   { name: environment, group, path }: Environment,
   previous: Environment | undefined,
-  { namespace, hasMaps = false }: Contents,
+  { sets, namespace, hasMaps = false }: Contents,
 ): string {
   const after =
     previous === undefined
@@ -90,16 +110,11 @@ function environmentText(
       : `  after: { groups: [${scalar(previous.group)}] } # a change must commit there first\n`
   const merge = hasMaps ? `  merge: deep # ${path} can override one setting of a section\n` : ''
   return `# The values for ${environment} alone, such as its database. They override ${basePath}.
-apiVersion: konorkestra/v1
-kind: ConfigSet
-metadata: { path: ${path} }
-spec:
-  entries: {}
----
+${configSetText(path, sets.get(path))}---
 # The nodes that run ${name} in ${environment}.
 apiVersion: konorkestra/v1
 kind: Group
-metadata: { name: ${scalar(group)}${namespace === undefined ? '' : `, namespace: ${namespace}`} }
+metadata: { name: ${scalar(group)}${namespace === 'none' ? '' : `, namespace: /${name}`} }
 spec:
   sets: [${basePath}, ${path}]
 ${merge}  policy: guarded-strict # one node first, then waves. A crash or failed requests roll the change back
