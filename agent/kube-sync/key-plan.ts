@@ -6,7 +6,7 @@ import type { Binding, Source, SourceKind } from './copies.ts'
 import type { KnownKey } from './key-history.ts'
 import { type Keys, keyUses, lossesBetween } from './key-use.ts'
 import type { FormerKey } from '../../runtime/network/links/former-keys.ts'
-import { variableName } from '../run/entries-as-environment.ts'
+import { variableName } from '../../runtime/lib/text/variable-name.ts'
 
 /** Counts only removed keys that no original has. */
 const REMOVED_KEYS_MAX = 10_000

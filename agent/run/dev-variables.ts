@@ -3,7 +3,8 @@
 // (`DevVariables.java`) undo it: `KONOR_DEV_ENTRY_NAME=CHECKSUM`, followed by `:VALUE` if it replaced a variable.
 import { createHash } from 'node:crypto'
 import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
-import { cleanEnvironment, type Entries, variableName } from './entries-as-environment.ts'
+import { cleanEnvironment, type Entries } from './entries-as-environment.ts'
+import { variableName } from '../../runtime/lib/text/variable-name.ts'
 import { processVariables } from './process-variables.ts'
 
 const MARKER = 'KONOR_DEV_ENTRY_'

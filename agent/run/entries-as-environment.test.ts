@@ -3,9 +3,9 @@ import {
   cleanEnvironment,
   entriesAsEnvironment,
   reservedKeys,
-  variableName,
   withoutKeys,
 } from './entries-as-environment.ts'
+import { variableName } from '../../runtime/lib/text/variable-name.ts'
 
 test('keys become variables, strings stay unchanged and other values become JSON', t => {
   const entries = {

@@ -12,8 +12,6 @@ const VALID_VARIABLE_NAME = /^[A-Za-z_][A-Za-z0-9_]*$/
 
 export type Entries = Readonly<Record<string, CborValue>>
 
-export { variableName }
-
 /** Returns strings unchanged and other values as JSON. A `$secret` reference is left for the reader to resolve. */
 export function valueText(value: CborValue): string {
   return typeof value === 'string' ? value : JSON.stringify(value)

@@ -6,9 +6,9 @@ import {
   ENVIRONMENT_MAX_BYTES,
   keysUnusableAsVariables,
   reservedKeys,
-  variableName,
   withoutKeys,
 } from './entries-as-environment.ts'
+import { variableName } from '../../runtime/lib/text/variable-name.ts'
 import { keysInFolders } from './folders/folder-spec.ts'
 import type { FileSpec } from './run-command-options.ts'
 import { templateOfKey } from './templates/template-spec.ts'

@@ -17,7 +17,8 @@ import {
   valuesOf,
 } from '../../core/planner/resolve-bundle.ts'
 import { listKeys } from '../../../agent/run/process-variables.ts'
-import { variableName, withoutKeys } from '../../../agent/run/entries-as-environment.ts'
+import { withoutKeys } from '../../../agent/run/entries-as-environment.ts'
+import { variableName } from '../../lib/text/variable-name.ts'
 import { templateOfKey } from '../../../agent/run/templates/template-spec.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { usageError } from '../arguments.ts'

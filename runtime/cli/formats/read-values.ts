@@ -1,5 +1,5 @@
 import { basename } from 'node:path'
-import { variableName } from '../../../agent/run/entries-as-environment.ts'
+import { variableName } from '../../lib/text/variable-name.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { normalizeSource, fenceProblem } from '../../core/manifest/normalize-source.ts'
 import { SYNTAX_DEPTH_MAX, VALUE_DEPTH_MAX } from '../../core/manifest/manifest-bounds.ts'

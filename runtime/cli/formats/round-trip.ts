@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { variableName } from '../../../agent/run/entries-as-environment.ts'
+import { variableName } from '../../lib/text/variable-name.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { type FileFormat, readValues, type Values } from './read-values.ts'
 import { isMap } from '../../../actors/domain/is-map.ts'

@@ -1,7 +1,8 @@
 // Turns a file other than `.env` into entries, and into the argument of `konor run` that gives it back.
 import { basename } from 'node:path'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
-import { type Entries, variableName } from '../../../agent/run/entries-as-environment.ts'
+import type { Entries } from '../../../agent/run/entries-as-environment.ts'
+import { variableName } from '../../lib/text/variable-name.ts'
 import { formatOf } from '../../../agent/run/run-command-options.ts'
 import { renderLiquid } from '../../../agent/run/templates/liquid-engine.ts'
 import { templateText } from '../../../agent/run/templates/template-spec.ts'

@@ -1,7 +1,8 @@
 // Turns the variables of `.env` files into entries, and proves that `konor run` gives them back.
 import { isDeepStrictEqual } from 'node:util'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
-import { type Entries, variableName, variableText } from '../../../agent/run/entries-as-environment.ts'
+import { type Entries, variableText } from '../../../agent/run/entries-as-environment.ts'
+import { variableName } from '../../lib/text/variable-name.ts'
 import { interpolate } from '../../../agent/run/interpolate.ts'
 import { processVariables } from '../../../agent/run/process-variables.ts'
 import type { FileSpec } from '../../../agent/run/run-command-options.ts'
