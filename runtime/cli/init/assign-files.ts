@@ -7,8 +7,8 @@ import { usageError } from '../arguments.ts'
 
 /** Each row has the spellings of one environment. Another suffix, as in `.env.local`, names none. */
 const USUAL_NAMES: readonly (readonly string[])[] = [
-  ['prod', 'production'],
-  ['staging', 'stage'],
+  ['prod', 'production', 'prd'],
+  ['staging', 'stage', 'stg'],
   ['dev', 'development'],
   ['test', 'testing'],
   ['qa'],
@@ -16,6 +16,8 @@ const USUAL_NAMES: readonly (readonly string[])[] = [
   ['preview'],
 ]
 const ENV_FILE_NAME = /^\.env\.([^.]+)(?:\.local)?$|^\.?([^.]+)\.env$/
+/** Beside the file of an environment, such a name is probably that of another. */
+const UNKNOWN = /^\.env\.(?!(?:local|example|shared|common|defaults?|base)$)/i
 
 export interface AssignedFile {
   readonly path: string
@@ -29,6 +31,13 @@ export function assignFiles(
   environments: readonly string[],
 ): readonly AssignedFile[] {
   const files = args.map(text => assign(text, environments))
+  const unknown = files.find(
+    ({ path, environment }) => environment === undefined && UNKNOWN.test(basename(path)),
+  )
+  if (unknown !== undefined && files.some(({ environment }) => environment !== undefined))
+    throw usageError(`cannot tell which environment ${unknown.path} is for`, {
+      help: `Nothing was written. Name each one that gets it, as in ${shellWord(`${environments.at(-1)}=${unknown.path}`)}`,
+    })
   for (const environment of environments) {
     const paths = filesOf(files, environment).map(({ path }) => path)
     const twice = paths.find((path, at) => paths.findIndex(one => resolve(one) === resolve(path)) < at)

@@ -1,6 +1,7 @@
 // Locates the values in a configuration file of any format, without changing or fully understanding it.
 import { extname } from 'node:path'
 import type { LiteralStyle } from '../../../agent/run/templates/literal-filter.ts'
+import { isSecretName } from '../../core/manifest/detect-secrets.ts'
 import type { Setting } from './setting.ts'
 import { yamlSettings } from './yaml-settings.ts'
 
@@ -39,7 +40,7 @@ export function findSettings(path: string, text: string): readonly Setting[] {
   const scanned = scanLines(text, syntax)
   if (parsed === undefined) return scanned
   const comments = outside(parsed, scanned, text.length).filter(({ isComment }) => isComment === true)
-  return [...parsed, ...comments].toSorted((one, other) => one.start - other.start)
+  return byStart([...parsed, ...comments])
 }
 
 /** Returns the settings that start and end outside the taken ones. */
@@ -82,7 +83,25 @@ function settingsOfLine(line: string, syntax: Syntax, isComment: boolean): Setti
   if (syntax === 'properties' && !isComment) return whole
   const delimited = [...(syntax === 'xml' ? elementValues(line) : []), ...quotedValues(line, syntax)]
   const words = outside(delimited, wordValues(line), line.length)
-  return [...whole, ...delimited, ...words].toSorted((one, other) => one.start - other.start)
+  if (syntax === 'other' && assigned === undefined && !isComment)
+    return byStart([...delimited, ...withArgumentNames(line, words)])
+  return byStart([...whole, ...delimited, ...words])
+}
+
+function byStart(settings: readonly Setting[]): Setting[] {
+  return settings.toSorted((one, other) => one.start - other.start)
+}
+
+/** In `SetEnv DB_PASSWORD x`, a secret's name also names the next and the last word. Redis puts `>` before one. */
+function withArgumentNames(line: string, words: readonly Setting[]): Setting[] {
+  const isName = ({ value }: Setting): boolean => /^[A-Za-z][\w.-]*$/.test(value) && isSecretName(value)
+  const first = words.findIndex(isName)
+  return words.map((word, at) => {
+    if (word.name !== '' || word.value.startsWith('$')) return word
+    if (line[word.start - 1] === '>' && /^\s*user /.test(line)) return { ...word, name: 'password' }
+    const isArgument = first >= 0 && at > first && (at === first + 1 || at === words.length - 1)
+    return isArgument && /\w/.test(word.value) ? { ...word, name: words[first]?.value ?? '' } : word
+  })
 }
 
 /** The unquoted rest of a line such as `password = two words`. */

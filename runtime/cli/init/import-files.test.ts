@@ -126,6 +126,7 @@ test('variables keep their own names', async t => {
 
 for (const [files, message] of [
   [{ '.env': 'A=1\n', '.env.local': 'A=2\n' }, /both set A/],
+  [{ '.env.staging': 'A=1\n', '.env.prod': 'A=2\n', '.env.live': 'B=2\n' }, /which environment .*live/],
   [{ '.env': 'A=${B}\nB=${A}\n' }, /cycle: A → B → A/],
   [{ '.env': 'A=1\nB=${A:+x}\n' }, /B has a reference other than/],
   [{ '.env': 'A=1\nB="\\$${A}"\n' }, /would not get the variable B/],

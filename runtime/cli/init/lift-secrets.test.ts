@@ -36,6 +36,11 @@ for (const [name, text, key] of [
   ['a.php', "<?php\ndefine( 'DB_PASSWORD', 'SECRET' );\n", 'DB_PASSWORD'],
   ['a.xml', '<a>\n<add key="ApiToken" value="SECRET&amp;"/>\n</a>\n', 'ApiToken'],
   ['a.xml', '<name>db.password</name>\n<value>SECRET</value>\n', 'db.password'],
+  ['a.conf', 'SetEnv DB_PASSWORD SECRET\nErrorDocument 401 "Enter your password here"\n', 'DB_PASSWORD'],
+  ['a.conf', 'proxy_set_header X-Api-Key SECRET;\nproxy_set_header X-Token $http_token;\n', 'X-Api-Key'],
+  ['a.conf', 'sentinel auth-pass $master SECRET\n', 'auth-pass'],
+  ['a.conf', 'user app on >SECRET ~* +@all\n', 'password'],
+  ['.netrc', 'machine a.example login ana password SECRET\n', 'password'],
   ['.pgpass', 'db:5432:shop:ana:SECRET\n', 'secret'],
   ['haproxy.cfg', 'listen stats\n  stats auth admin:SECRET\n', 'line'],
 ] as const)
