@@ -67,5 +67,13 @@ test('konor run interpolates variables only with the flag, and leaves files alon
 
   const path = join(run.folder, 'last.json')
   writeFileSync(path, '{ "PW": "tiger", "URL": "pg://${PW}" }')
-  t.like(await readLastRunVariables([{ path, format: 'json' }], {}), { URL: 'pg://tiger' })
+  t.like(await readLastRunVariables([{ path, format: 'json' }], { interpolation: {} }), { URL: 'pg://tiger' })
+  writeFileSync(path, '{ "app.baseURL": "/${path}", "path": "p" }')
+  t.deepEqual(
+    await readLastRunVariables([{ path, format: 'json' }], { interpolation: {}, exactNames: true }),
+    {
+      'app.baseURL': '/p',
+      path: 'p',
+    },
+  )
 })

@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import {
   bytesOfVariables,
   type Entries,
   entriesAsEnvironment,
+  entriesUnderOwnKeys,
   ENVIRONMENT_MAX_BYTES,
   keysUnusableAsVariables,
   reservedKeys,
@@ -11,9 +11,11 @@ import {
 } from './entries-as-environment.ts'
 import { keysInFolders } from './folders/folder-spec.ts'
 import { FolderStore } from './folders/folder-store.ts'
-import { type AllowedVariables, interpolate } from './interpolate.ts'
+import { interpolate } from './interpolate.ts'
 import { type EntriesFormat, entriesOfIniFile, variablesOfEnvFile } from './render-entries.ts'
-import type { FileSpec } from './run-command-options.ts'
+import type { FileSpec, RunCommandOptions } from './run-command-options.ts'
+
+type VariableOptions = Pick<RunCommandOptions, 'interpolation' | 'exactNames'>
 
 /** Parsers for previously written files. They are loaded only for a start without the agent. */
 const READERS: Readonly<Record<Exclude<EntriesFormat, 'env'>, (text: string) => unknown>> = {
@@ -31,7 +33,7 @@ const READERS: Readonly<Record<Exclude<EntriesFormat, 'env'>, (text: string) => 
  */
 export async function readLastRunVariables(
   files: readonly FileSpec[],
-  interpolation?: AllowedVariables,
+  options: VariableOptions = {},
 ): Promise<Record<string, string> | undefined> {
   if (files.length === 0 || !files.every(({ path }) => existsSync(path))) return undefined
   for (const file of files) {
@@ -42,20 +44,10 @@ export async function readLastRunVariables(
   }
   for (const file of files) {
     const hasAllEntries = 'format' in file && file.keys === undefined
-    const variables = hasAllEntries ? await variablesOf(file.path, file.format, files) : undefined
-    if (variables !== undefined) return interpolation ? interpolated(variables, interpolation) : variables
+    const variables = hasAllEntries ? await variablesOf(file.path, file.format, files, options) : undefined
+    if (variables !== undefined) return variables
   }
   return {}
-}
-
-/** Returns undefined if the file's references cannot be replaced. The start then needs the agent. */
-function interpolated(variables: Entries, inherited: AllowedVariables): Record<string, string> | undefined {
-  try {
-    return entriesAsEnvironment(interpolate(variables, inherited))
-  } catch (thrown) {
-    if (!isKonorError(thrown)) throw thrown
-    return undefined
-  }
 }
 
 /** Names what a start with these variables receives. Only a file with all entries can provide variables. */
@@ -68,22 +60,27 @@ async function variablesOf(
   path: string,
   format: EntriesFormat,
   files: readonly FileSpec[],
+  { interpolation, exactNames }: VariableOptions,
 ): Promise<Record<string, string> | undefined> {
   const text = readFileSync(path, 'utf8')
-  if (format === 'env') {
-    const variables = variablesOfEnvFile(text)
-    const fitting = withoutKeys(variables, keysUnusableAsVariables(variables))
-    return bytesOfVariables(Object.entries(fitting)) > ENVIRONMENT_MAX_BYTES ? {} : fitting
-  }
+  const expand = (entries: Entries): Entries =>
+    interpolation ? interpolate(entries, interpolation) : entries
   try {
+    if (format === 'env') {
+      const variables = variablesOfEnvFile(text)
+      const fitting = withoutKeys(variables, keysUnusableAsVariables(variables))
+      const fits = bytesOfVariables(Object.entries(fitting)) <= ENVIRONMENT_MAX_BYTES
+      return fits ? entriesUnderOwnKeys(expand(fitting)) : {}
+    }
     const entries = (await READERS[format](text)) as Entries
     // List items are not variables: Spring Boot reads them from the file.
     const items = format === 'properties' ? Object.keys(entries).filter(key => /\[\d+\]/.test(key)) : []
     const keysWithOwnFile = files.flatMap(file =>
       'key' in file ? [file.key] : keysInFolders(Object.keys(entries), [file]),
     )
-    const left = [...reservedKeys(entries), ...keysUnusableAsVariables(entries), ...keysWithOwnFile, ...items]
-    return entriesAsEnvironment(withoutKeys(entries, left))
+    const reserved = exactNames ? [] : reservedKeys(entries)
+    const left = [...reserved, ...keysUnusableAsVariables(entries), ...keysWithOwnFile, ...items]
+    return (exactNames ? entriesUnderOwnKeys : entriesAsEnvironment)(expand(withoutKeys(entries, left)))
   } catch {
     // Another program wrote the file, or it is an empty placeholder.
     return undefined

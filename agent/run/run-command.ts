@@ -205,9 +205,7 @@ class CommandRun {
   async #connect(): Promise<void> {
     const first = this.#desired === undefined
     if (first) await recoverFiles(this.#delivery.files, this.#print)
-    const last = first
-      ? await readLastRunVariables(this.#delivery.files, this.#options.interpolation)
-      : undefined
+    const last = first ? await readLastRunVariables(this.#delivery.files, this.#options) : undefined
     const timeoutMs = first && last === undefined ? FIRST_CONNECT_TIMEOUT_MS : RECONNECT_TIMEOUT_MS
     let client: SocketClient
     let isAgentUnreachable = false

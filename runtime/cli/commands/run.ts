@@ -10,6 +10,7 @@ import {
   scrapeMetricOf,
 } from '../../../agent/run/run-command-options.ts'
 import { compileFormat } from '../../../agent/run/access-log/line-format.ts'
+import { inheritedEnvironment } from '../../../agent/run/dev-variables.ts'
 import { allowedVariables } from '../../../agent/run/interpolate.ts'
 import { parsePortSpec } from '../../../agent/run/port/port-spec.ts'
 import { requireRunnable } from '../../../agent/run/shell-command.ts'
@@ -266,7 +267,10 @@ function settingsOf(line: readonly string[], command: Command) {
     ...(settle === undefined ? {} : { settleMs: parseDurationFlag('--settle', settle) }),
     ...(grace === undefined ? {} : { graceMs: parseDurationFlag('--grace', grace) }),
     cleanEnvironment: cleanEnv === true,
-    interpolation: interpolate === undefined ? undefined : allowedVariables(interpolate, process.env),
+    interpolation:
+      interpolate === undefined
+        ? undefined
+        : allowedVariables(interpolate, inheritedEnvironment(process.env)),
     command: line,
   }
 }
