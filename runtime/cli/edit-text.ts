@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import process from 'node:process'
@@ -9,6 +9,7 @@ import { usageError } from './arguments.ts'
 /** A private temporary file for the user's editor. */
 export class EditedFile {
   readonly path: string
+  readonly #original: string
   readonly #folder = mkdtempSync(join(process.env['XDG_RUNTIME_DIR'] || tmpdir(), 'konor-edit-'))
 
   /** The end of `name` selects the editor's syntax. */
@@ -19,7 +20,12 @@ export class EditedFile {
         .replaceAll(/[^\w.-]/g, '_')
         .slice(-100),
     )
+    this.#original = text
     writeFileSync(this.path, text, { mode: 0o600 })
+  }
+
+  get isChanged(): boolean {
+    return existsSync(this.path) && readFileSync(this.path, 'utf8') !== this.#original
   }
 
   /** Resolves when the editor has exited. Throws if it failed. */

@@ -42,7 +42,7 @@ test('an edit changes only what the user changed, keeps its type, and prints the
   await edit(`sed -i 's/1/2/' "$1"`, 'db')
   t.deepEqual([await valueOf('port'), await valueOf('db')], ['81', { pool: 2 }])
   t.regex((await edit('echo >> "$1"', 'port')).err, /port unchanged/)
-  t.like(await edit('echo 82 > "$1"; exit 1', 'port'), { code: 2 })
+  t.like(await edit('exit 1', 'port'), { code: 2 })
   t.deepEqual([await valueOf('port'), left()], ['81', []])
 })
 
@@ -63,8 +63,16 @@ test('a conflict or invalid JSON writes nothing, and keeps the file', async t =>
   const conflict = await edit(`echo 82 > "$1"; ${setting('port')}`, 'port')
   t.regex(conflict.err, /key\/admin has changed port meanwhile/)
   t.deepEqual([conflict.code, await valueOf('port'), keptIn(conflict.err)], [4, '9', '82\n'])
+  t.is(keptIn((await edit('echo 83 > "$1"; exit 1', 'port')).err), '83\n')
   const invalid = await edit(`echo '{ pool: 2 }' > "$1"`, 'db')
   t.deepEqual([invalid.code, await valueOf('db'), keptIn(invalid.err)], [2, { pool: 1 }, '{ pool: 2 }\n'])
+})
+
+test('a path that needs an approval is refused before the editor opens', async t => {
+  const { root, edit, left } = await start(t)
+  await root('POST', 'apply', manifests('Namespace /shop { approvals: 1 }'), { prefer: 'wait=60' })
+  t.regex((await edit('echo 81 > "$1"', 'port')).err, /KONOR_REQUEST_NEEDED/)
+  t.deepEqual(left(), [])
 })
 
 test('config set names the file that a new key does not reach', async t => {

@@ -1,11 +1,12 @@
-import { readFileSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { RemoteError } from '../../client/remote-error.ts'
 import type { KeyView, PathView } from '../../core/contract/views.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { allowJumpOption } from '../allow-jump.ts'
 import { usageError } from '../arguments.ts'
 import type { CliCommand } from '../cli-command.ts'
+import { jsonBody } from '../client/client.ts'
 import { EditedFile } from '../edit-text.ts'
 import { linesOf, formatChange } from '../output/change-text.ts'
 import { ignoreRequestsOption, urgentOption, urgentQuery } from '../queue-options.ts'
@@ -16,6 +17,7 @@ import { readText } from '../text-file.ts'
 import { typedEntries } from '../typed-entries.ts'
 import { writeEdit, type WriteOptions } from '../write-edit.ts'
 
+const REFUSALS: readonly string[] = ['KONOR_ENGINE_DENIED', 'KONOR_REQUEST_NEEDED', 'KONOR_SOURCE_OWNS']
 const BYTE_ORDER_MARK = '\uFEFF'
 
 export function declareConfigEdit(config: CliCommand): void {
@@ -44,16 +46,16 @@ async function editValue(session: Session, path: string, key: string, options: W
     session.client().get<KeyView>(`${configRoute(path)}${encodeURIComponent(key)}`, query)
   const stored = await read()
   const { value: before } = isSealed(stored.value) ? await read({ reveal: true }) : stored
+  await refuseEarly(session, path, key)
   const isText = typeof before === 'string'
   const text = isText ? before : `${JSON.stringify(before, undefined, 2)}\n`
   const file = new EditedFile(isText ? key : `${key}.json`, text)
-  let hasUnsavedWork = false
+  let isDone = false
   try {
     await file.open()
-    hasUnsavedWork = readFileSync(file.path, 'utf8') !== text
     const after = isText ? textLike(before, file.path) : jsonIn(file.path, key)
-    if (!hasUnsavedWork || isDeepStrictEqual(before, after)) {
-      hasUnsavedWork = false
+    if (isDeepStrictEqual(before, after)) {
+      isDone = true
       return session.io.note(`${key} unchanged`)
     }
     const { version } = await session.client().get<PathView>(configRoute(path), { limit: 1 })
@@ -67,12 +69,29 @@ async function editValue(session: Session, path: string, key: string, options: W
       for (const line of linesOf(formatChange({ key, before, after, isHidden: false }))) session.io.note(line)
     const edit = { path, set: { [key]: after }, remove: [], fromFile: new Set<string>() }
     await writeEdit(session, edit, { ...options, string: true, ifVersion: String(version) }, () => {
-      hasUnsavedWork = false
+      isDone = true
       file.remove()
     })
   } finally {
-    if (hasUnsavedWork) session.io.note(`your edit is in ${file.path}`)
-    else file.remove()
+    if (isDone || !file.isChanged) file.remove()
+    else {
+      session.io.note(`your edit is in ${file.path}`)
+      if (isSealed(stored.value))
+        session.io.note('that file has the secret as plain text: delete it afterwards')
+    }
+  }
+}
+
+/** Throws if the caller may not write the value, so that no work is wasted. An equal value would pass. */
+async function refuseEarly({ client }: Session, path: string, key: string): Promise<void> {
+  try {
+    await client().write('PATCH', configRoute(path), {
+      body: jsonBody({ remove: [key] }),
+      query: { dryRun: true },
+    })
+  } catch (error) {
+    // The edit may be the repair of any other fault.
+    if (!(error instanceof RemoteError) || REFUSALS.includes(error.problem.code)) throw error
   }
 }
 
