@@ -8,9 +8,10 @@ import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
 const SERVICE = [
   'Schema /shop/schema { schema: { type: object } }',
-  'Namespace /shop { approvals: 0, schema: /shop/schema }',
-  'Policy first { uses: canary, with: { then: second } }',
-  'Policy second { uses: eventual }',
+  'Team shop { members: [bo] }',
+  'Namespace /shop { approvals: 0, schema: /shop/schema, roles: { admin: [shop] } }',
+  'Policy first@/shop { uses: canary, with: { then: second } }',
+  'Policy second@/shop { uses: eventual }',
   'ConfigSet /shop/base { entries: { a: 1 } }',
   'Group staging@/shop { sets: [/shop/base], policy: eventual }',
   'Group prod@/shop { sets: [/shop/base], policy: first, after: { groups: [staging] } }',
@@ -28,7 +29,7 @@ async function start(t: ExecutionContext) {
   }
   await apply('shop.yaml', ...SERVICE)
   const remaining = async () => (await konor('delete -f shop.yaml --dry-run -o name')).out.trim().split('\n')
-  return { ...cluster, konor, apply, remaining }
+  return { ...cluster, konor, apply, remaining, konorWith: cluster.konor }
 }
 
 test.serial('a service is deleted in one command once its processes have stopped', async t => {
@@ -68,4 +69,15 @@ test.serial('what another group uses stops the command, and a shared Namespace s
     /keeping namespace\/shop, which also governs \/shop\/other/,
   )
   t.deepEqual([(await konor('get namespace /shop')).code, (await konor('get group prod')).code], [0, 3])
+  t.like(await konor('get team shop'), { code: 0 })
+})
+
+test.serial("a team's key deletes its service, and leaves the Namespace to an operator", async t => {
+  const { konor, konorWith, remaining } = await start(t)
+  const env = { KONOR_API_KEY: (await konor('key create ana --team shop')).out.trim() }
+  const { code, out, err } = await konorWith(['delete', '-f', 'shop.yaml'], { env })
+  t.is(code, 0, err)
+  t.regex(err, /keeping namespace\/shop, which only an operator deletes/)
+  t.notRegex(out, /namespace|schema/)
+  t.deepEqual(await remaining(), ['schema/shop/schema', 'namespace/shop', 'team/shop'])
 })

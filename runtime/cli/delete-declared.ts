@@ -2,6 +2,7 @@
 import { kindOf } from '../../actors/domain/address.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { RemoteError } from '../client/remote-error.ts'
+import type { WhoView } from '../core/contract/request-views.ts'
 import type { GroupNodeView, GroupView, JobView } from '../core/contract/views.ts'
 import { addressOfDocument } from '../core/manifest/manifest-document.ts'
 import { parseFiles } from '../core/manifest/parse-manifests.ts'
@@ -25,6 +26,12 @@ interface Resource {
   readonly route: string
 }
 
+/** A ConfigSet or a Namespace in a list. */
+interface Governed {
+  readonly path: string
+  readonly roles?: Readonly<Record<string, readonly string[]>>
+}
+
 /** Other kinds come between the two lists. Namespaces and Teams grant the rights for the earlier steps. */
 const FIRST = ['source', 'group', 'configset']
 const LAST = ['namespace', 'team']
@@ -40,11 +47,19 @@ export async function deleteDeclared(
   const existing: Resource[] = []
   for (const one of await declaredIn(files, parts)) if (await exists(client, one.route)) existing.push(one)
   await refuseUsed(client, existing)
-  const resources = await withoutSharedNamespaces(session, client, existing)
-  if (!isDryRun) await deleteAll(session, client, resources)
-  const names = resources.map(({ address }) => address)
-  const text = (): string => names.map(name => `${name} ${isDryRun ? 'would be ' : ''}deleted\n`).join('')
-  await session.print({ data: { deleted: names, dryRun: isDryRun }, names, text })
+  const resources: Resource[] = []
+  for (const one of existing) {
+    const why = await whyKept(client, one, resources)
+    if (why === undefined) resources.push(one)
+    else session.io.note(`keeping ${one.address}, which ${why}`)
+  }
+  const names = isDryRun ? resources.map(({ address }) => address) : []
+  try {
+    if (!isDryRun) await deleteAll(session, resources, ({ address }) => void names.push(address))
+  } finally {
+    const text = (): string => names.map(name => `${name} ${isDryRun ? 'would be ' : ''}deleted\n`).join('')
+    await session.print({ data: { deleted: names, dryRun: isDryRun }, names, text })
+  }
   if (names.length === 0) session.io.note('nothing to delete')
 }
 
@@ -113,27 +128,35 @@ function runsProcess({ liveness, programs, processes }: GroupNodeView): boolean 
   return isUp && (liveness === 'alive' || liveness === 'suspect')
 }
 
-/** A Namespace stays while it holds the roles and approvals of other ConfigSets. */
-async function withoutSharedNamespaces(
-  { io }: Session,
+/** Returns why a Namespace or Team stays, if it holds the roles or approvals of something else. */
+async function whyKept(
   client: Client,
-  resources: readonly Resource[],
-): Promise<readonly Resource[]> {
-  const kept = new Set<Resource>()
-  for (const namespace of resources.filter(({ kind }) => kind === 'namespace')) {
-    const sets = await client.list<{ readonly path: string }>(configRoute(namespace.name), {
-      recursive: true,
-    })
-    const others = sets.filter(({ path }) => !resources.some(one => one.address === `configset${path}`))
-    if (others.length === 0) continue
-    kept.add(namespace)
-    io.note(`keeping ${namespace.address}, which also governs ${namesText(others.map(({ path }) => path))}`)
+  { kind, name }: Resource,
+  deleted: readonly Resource[],
+): Promise<string | undefined> {
+  if (!LAST.includes(kind)) return undefined
+  if ((await client.get<WhoView>('/api/v1/whoami')).elsewhere !== 'admin') return 'only an operator deletes'
+  const remaining = (prefix: string, list: readonly Governed[]): string[] =>
+    list.map(({ path }) => path).filter(path => !deleted.some(one => one.address === prefix + path))
+  if (kind === 'namespace') {
+    const paths = remaining('configset', await client.list<Governed>(configRoute(name), { recursive: true }))
+    return paths.length === 0 ? undefined : `also governs ${namesText(paths)}`
   }
-  return resources.filter(one => !kept.has(one))
+  const all = await client.list<Governed>('/api/v1/namespaces')
+  const paths = remaining(
+    'namespace',
+    all.filter(({ roles = {} }) => Object.values(roles).flat().includes(name)),
+  )
+  return paths.length === 0 ? undefined : `has a role at ${namesText(paths)}`
 }
 
 /** A resource that a later one refers to, such as the Schema of a Namespace, gets another attempt. */
-async function deleteAll(session: Session, client: Client, resources: readonly Resource[]): Promise<void> {
+async function deleteAll(
+  session: Session,
+  resources: readonly Resource[],
+  onDeleted: (one: Resource) => void,
+): Promise<void> {
+  const client = session.client()
   const silent = { ...session, print: () => Promise.resolve() }
   const inUse = new Map<Resource, RemoteError>()
   for (const resource of resources)
@@ -143,13 +166,12 @@ async function deleteAll(session: Session, client: Client, resources: readonly R
       const job = await client.write<JobView>('DELETE', resource.route, { query })
       printWarnings(session.io, job)
       await followJob(silent, client, job)
+      onDeleted(resource)
     } catch (error) {
       const isInUse = error instanceof RemoteError && error.problem.code === 'KONOR_ENGINE_IN_USE'
       if (!isInUse || FIRST.includes(resource.kind)) throw error
       inUse.set(resource, error)
     }
-  const [failure] = inUse.values()
-  if (failure === undefined) return
-  if (inUse.size === resources.length) throw failure
-  await deleteAll(session, client, [...inUse.keys()])
+  if (inUse.size < resources.length) return deleteAll(session, [...inUse.keys()], onDeleted)
+  for (const [{ address }, { message }] of inUse) session.io.note(`keeping ${address}: ${message}`)
 }

@@ -43,7 +43,10 @@ export function declareDelete(program: CliCommand, parts: ProgramParts): void {
     .option('--wait', 'wait for the job to finish')
     .completes(names)
     .example('konor delete group payments-old --wait', 'Delete a group that has no nodes')
-    .example('konor delete -f config/', 'Remove a service after its processes have stopped')
+    .example(
+      'konor delete -f config/shop/ --dry-run',
+      'List everything that a folder declares, before deleting it',
+    )
     .example('konor delete configset /teams/payments/old', 'Delete a ConfigSet')
     .example(
       'konor delete deployment /shop/orders-db',
