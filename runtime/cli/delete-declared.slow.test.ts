@@ -33,7 +33,7 @@ async function start(t: ExecutionContext) {
 }
 
 test.serial('a service is deleted in one command once its processes have stopped', async t => {
-  const { home, konor, remaining } = await start(t)
+  const { home, konor, apply, remaining } = await start(t)
   const token = (await konor('token create staging')).out.trim()
   const flags = ['--join', '--data', 'node', '--socket', 'node.sock']
   const service = spawnKonor(t, ['run', ...flags, '--', 'sleep', '600'], {
@@ -43,11 +43,15 @@ test.serial('a service is deleted in one command once its processes have stopped
   const attempt = () => konor('delete -f shop.yaml --dry-run')
   await pollUntil('the process is known', async () => (await attempt()).code !== 0)
   t.regex((await konor('delete -f shop.yaml')).err, /processes of the group staging run on/)
+  const staging = 'Group staging@/shop { sets: [/shop/base], policy: guarded-strict, processes: [sleep] }'
+  await apply('guarded.yaml', staging)
+  for (const value of [2, 3]) await konor(`config set /shop/base a${value}=${value}`)
   await service.stop()
   await pollUntil('the process has stopped', async () => (await attempt()).code === 0)
   t.is((await remaining()).length, SERVICE.length)
   const { code, out, err } = await konor('delete -f shop.yaml')
   t.is(code, 0, err)
+  t.regex(err, /cancelling job/)
   t.regex(out, /^group\/staging deleted[^]*^namespace\/shop deleted/m)
   t.like(await konor('delete -f shop.yaml'), { code: 0, out: '', err: 'nothing to delete\n' })
   t.true(existsSync(join(home, 'shop.yaml')))

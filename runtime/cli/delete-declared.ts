@@ -10,7 +10,7 @@ import { KINDS } from '../kinds.ts'
 import type { ProgramParts } from './cli-command.ts'
 import { printWarnings } from './cli-io.ts'
 import type { Client } from './client/client.ts'
-import { groupRoute } from './client/routes.ts'
+import { groupRoute, jobRoute } from './client/routes.ts'
 import { followJob } from './follow-job.ts'
 import { readManifests } from './manifest-files.ts'
 import { namesText } from './output/render-diff.ts'
@@ -36,6 +36,8 @@ interface Governed {
 const FIRST = ['source', 'group', 'configset']
 const LAST = ['namespace', 'team']
 
+const OPEN_STATES = ['accepted', 'queued', 'running', 'paused']
+
 /** A repeated command continues after a failure, because it skips what is gone. */
 export async function deleteDeclared(
   session: Session,
@@ -47,6 +49,7 @@ export async function deleteDeclared(
   const existing: Resource[] = []
   for (const one of await declaredIn(files, parts)) if (await exists(client, one.route)) existing.push(one)
   await refuseUsed(client, existing)
+  const jobs = await openJobs(client, existing)
   const resources: Resource[] = []
   for (const one of existing) {
     const why = await whyKept(client, one, resources)
@@ -55,6 +58,10 @@ export async function deleteDeclared(
   }
   const names = isDryRun ? resources.map(({ address }) => address) : []
   try {
+    for (const { id } of isDryRun ? [] : jobs) {
+      session.io.note(`cancelling job ${id}`)
+      await client.post(`${jobRoute(id)}/cancel`, { mode: 'abort-and-observe' })
+    }
     if (!isDryRun) await deleteAll(session, resources, ({ address }) => void names.push(address))
   } finally {
     const text = (): string => names.map(name => `${name} ${isDryRun ? 'would be ' : ''}deleted\n`).join('')
@@ -90,8 +97,6 @@ async function exists(client: Client, route: string): Promise<boolean> {
 /** Refuses before the first deletion, so that a service in use is not left half deleted. */
 async function refuseUsed(client: Client, resources: readonly Resource[]): Promise<void> {
   const named = (kind: string): string[] => resources.flatMap(one => (one.kind === kind ? one.name : []))
-  const refusal = (message: string, help: string): KonorError =>
-    new KonorError('KONOR_ENGINE_IN_USE', message, { help: `Nothing was deleted. ${help}` })
   const [deployment] = named('deployment')
   if (deployment !== undefined)
     throw refusal(
@@ -121,6 +126,28 @@ async function refuseUsed(client: Client, resources: readonly Resource[]): Promi
         'Stop them first.',
       )
   }
+}
+
+/** A deletion would wait for these jobs, and they for the stopped processes. The newest comes first. */
+async function openJobs(client: Client, resources: readonly Resource[]): Promise<readonly JobView[]> {
+  const groups = resources.flatMap(({ kind, name }) => (kind === 'group' ? name : []))
+  const lists = await Promise.all(OPEN_STATES.map(state => client.list<JobView>('/api/v1/jobs', { state })))
+  const pending = (job: JobView): string[] =>
+    job.groups.flatMap(({ group, outcome }) => (outcome === 'pending' ? group : []))
+  const jobs = lists
+    .flat()
+    .filter(job => pending(job).some(group => groups.includes(group)))
+    .toSorted((one, other) => other.id.localeCompare(one.id))
+  const shared = jobs.find(job => pending(job).some(group => !groups.includes(group)))
+  if (shared === undefined) return jobs
+  throw refusal(
+    `job ${shared.id} is unfinished, and also changes other groups`,
+    `Wait for it, or run konor job cancel ${shared.id} --abort.`,
+  )
+}
+
+function refusal(message: string, help: string): KonorError {
+  return new KonorError('KONOR_ENGINE_IN_USE', message, { help: `Nothing was deleted. ${help}` })
 }
 
 function runsProcess({ liveness, programs, processes }: GroupNodeView): boolean {
