@@ -45,6 +45,11 @@ export async function writeEdit(
           `${key} is stored as the string "${String(value)}", because as a number it would become ${number}`,
         )
     }
+  for (const key of fromFile)
+    if (/^\S+\r?\n$/.test(String(set[key])))
+      session.io.note(
+        `warning: ${key} ends with the newline of its file. To omit that, write the file with printf`,
+      )
   const write = {
     body: jsonBody({ set, remove, seal, sealNew, unseal }),
     query: { from, supersede, ignoreRequests, allowJump, force, ...urgent },

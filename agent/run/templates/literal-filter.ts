@@ -55,12 +55,16 @@ function isPlain(text: string): boolean {
 
 function onOneLine(text: string): string {
   if (!CONTROL.test(text.replaceAll('\t', ''))) return text
-  throw new TemplateValueError('the filter literal cannot print a line break or control character here')
+  throw new TemplateValueError(
+    text.endsWith('\n')
+      ? 'the value ends with a newline, which the filter literal cannot print here'
+      : 'the filter literal cannot print a line break or control character here',
+  )
 }
 
 function refusing(unsafe: RegExp, rule: string): (text: string) => string {
   return text => {
-    if (!unsafe.test(text)) return onOneLine(text)
+    if (!unsafe.test(onOneLine(text))) return text
     throw new TemplateValueError(
       `the value could change the file's meaning, because its escapes are unknown. Choose a value with ${rule}, or replace the filter literal by the format's own`,
     )

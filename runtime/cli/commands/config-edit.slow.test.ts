@@ -64,6 +64,9 @@ test('a conflict or invalid JSON writes nothing, and keeps the file', async t =>
   t.regex(conflict.err, /key\/admin has changed port meanwhile/)
   t.deepEqual([conflict.code, await valueOf('port'), keptIn(conflict.err)], [4, '9', '82\n'])
   t.is(keptIn((await edit('echo 83 > "$1"; exit 1', 'port')).err), '83\n')
+  const leak = await edit('echo "password = tiger" >> "$1"', 'etc/app.ini')
+  t.regex(leak.err, /adds a likely secret/)
+  t.notRegex(await valueOf('etc/app.ini'), /tiger/)
   const invalid = await edit(`echo '{ pool: 2 }' > "$1"`, 'db')
   t.deepEqual([invalid.code, await valueOf('db'), keptIn(invalid.err)], [2, { pool: 1 }, '{ pool: 2 }\n'])
 })
@@ -73,6 +76,12 @@ test('a path that needs an approval is refused before the editor opens', async t
   await root('POST', 'apply', manifests('Namespace /shop { approvals: 1 }'), { prefer: 'wait=60' })
   t.regex((await edit('echo 81 > "$1"', 'port')).err, /KONOR_REQUEST_NEEDED/)
   t.deepEqual(left(), [])
+})
+
+test('config set warns about the newline after a password in a file', async t => {
+  const file = join(tempDir(t), 'password')
+  writeFileSync(file, 'tiger\n')
+  t.regex((await (await start(t)).konor(`config set /shop pin=@${file}`)).err, /pin ends with the newline/)
 })
 
 test('config set names the file that a new key does not reach', async t => {

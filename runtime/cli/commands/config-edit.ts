@@ -2,7 +2,9 @@ import { isDeepStrictEqual } from 'node:util'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { RemoteError } from '../../client/remote-error.ts'
 import type { KeyView, PathView } from '../../core/contract/views.ts'
+import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
+import { shellWord } from '../../lib/text/shell-word.ts'
 import { allowJumpOption } from '../allow-jump.ts'
 import { usageError } from '../arguments.ts'
 import type { CliCommand } from '../cli-command.ts'
@@ -58,6 +60,10 @@ async function editValue(session: Session, path: string, key: string, options: W
       isDone = true
       return session.io.note(`${key} unchanged`)
     }
+    if (!isSealed(stored.value) && isLikelySecret(key, after) && !isLikelySecret(key, before))
+      throw usageError(`your edit adds a likely secret to ${key}, which is not sealed`, {
+        help: `Nothing was changed. Seal the secret as a key of its own, and print that in a template. Or store your file with konor config set ${path} ${shellWord(`${key}=@${file.path}`)}, and add --seal or --no-seal.`,
+      })
     const { version } = await session.client().get<PathView>(configRoute(path), { limit: 1 })
     const current = await read()
     if (!isDeepStrictEqual(current.value, stored.value))
