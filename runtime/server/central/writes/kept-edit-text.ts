@@ -26,10 +26,10 @@ export function keptEditText(
     )
     return { key, edited, declared, isHidden }
   })
-  const values = edits.map(
-    ({ key, edited, declared, isHidden }) =>
-      `${key} is ${valueText(edited, isHidden)}, and ${valueText(declared, isHidden)} in the manifest`,
-  )
+  const values = edits.map(({ key, edited, declared, isHidden }) => {
+    const [now, then] = [valueText(edited, isHidden), valueText(declared, isHidden)]
+    return now === then ? `${key} differs from the manifest` : `${key} is ${now}, and ${then} in the manifest`
+  })
   const removed = edits.filter(({ declared }) => declared === undefined).map(({ key }) => shellWord(key))
   const words = edits.flatMap(({ key, declared, isHidden }) =>
     isHidden ? [] : (entryWord(key, declared) ?? []),
