@@ -49,7 +49,7 @@ test('the warning about a kept edit has no secret', async t => {
   await apply('db-password: Tr0ub4dor-one')
   await set('db-password', 'Tr0ub4dor-two')
   const { warnings } = await apply('db-password: Tr0ub4dor-one')
-  t.regex(warnings[0], /db-password is a hidden value.*--no-keep-edits/)
+  t.regex(warnings[0], /db-password differs from the manifest.*--no-keep-edits/)
   t.notRegex(warnings.join(), /Tr0ub4dor/)
 })
 
