@@ -27,6 +27,8 @@ func TestSettingsHaveTheOrderOfKonor(t *testing.T) {
 		expect(t, []any{config.URL, config.APIKey, err}, any(url), any(key), nil)
 	}
 	write("admin.key", "first\n")
+	resolves(Settings{}, defaultURL, "")
+	expect(t, []error{os.Unsetenv("KONOR_API_KEY"), os.Unsetenv("KONOR_API_KEY_FILE")}, nil, nil)
 	resolves(Settings{}, defaultURL, "first")
 	resolves(Settings{URL: "https://far.example"}, "https://far.example", "")
 

@@ -3812,7 +3812,8 @@ type EntryDiff struct {
 	Op   EntryDiffOp `json:"op"`
 
 	// Resealed in a ConfigSet's history, true if a sealed value was only re-encrypted
-	Resealed *bool `json:"resealed,omitempty"`
+	Resealed *bool    `json:"resealed,omitempty"`
+	UsedBy   []string `json:"usedBy,omitempty"`
 }
 
 // EntryDiffOp defines model for EntryDiff.Op.
