@@ -77,6 +77,11 @@ const STAGES = [
       { name: 'lint/format', command: ['npm', 'run', '--silent', 'format:check'] },
       { name: 'lint/typescript', command: ['npm', 'run', '--silent', 'lint'] },
       { name: 'installed', command: ['node', '.ci/installations.mjs', 'packed'] },
+    ]),
+  ],
+  // The linter follows imports into the site's packages, so it must end before `npm ci` replaces them.
+  [
+    queue(1, [
       {
         name: 'site',
         command: [
