@@ -5,7 +5,7 @@ import { manifests } from '../../simulations/kit/central.test.kit.ts'
 import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 import { allBytesIn } from '../journal/all-bytes.test.kit.ts'
 
-const SECRET = 'q8Zr2LxVb7Nw4KdT9pYc'
+const SECRET = 'q8Zr2LxVb7N'
 
 test('edits seal new secrets by default, and diffs mask plain ones in a pipe', async t => {
   const { home, up, konor } = await startCluster(t)
@@ -16,11 +16,16 @@ test('edits seal new secrets by default, and diffs mask plain ones in a pipe', a
     return out + err
   }
   writeFileSync(join(home, '.env'), `MAILGUN_KEY=${SECRET}\nLIMIT=1\n`)
+  writeFileSync(join(home, 'copy.env'), `TARGET=app/${SECRET}@db2\n`)
   for (const line of [
     `config set /shop db-pw=${SECRET} --dry-run -o json`,
     `config set /shop db-pw=${SECRET} --wait`,
     'config import /shop .env --wait',
     `request create /shop token=${SECRET} -o json`,
+    `config set /shop conn=app/${SECRET}@db --dry-run -o json`,
+    `config set /shop conn=app/${SECRET}@db --wait`,
+    'config import /shop copy.env --wait',
+    `request create /shop replica=app/${SECRET}@db3 -o json`,
   ])
     t.false((await ok(line)).includes(SECRET), line)
   t.regex(await ok('config get /shop'), /^(?=[^]*db-pw +sealed)(?=[^]*MAILGUN_KEY +sealed)[^]*LIMIT +1/)

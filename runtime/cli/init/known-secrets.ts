@@ -1,5 +1,4 @@
-import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
-import { isPasswordLike } from '../../core/manifest/secret-shapes.ts'
+import { distinctiveParts, isLikelySecret } from '../../core/manifest/detect-secrets.ts'
 
 export type SecretTest = (name: string, value: string) => boolean
 
@@ -8,7 +7,6 @@ export interface NamedValue {
   readonly value: string
 }
 
-const URL_PASSWORD = /:\/\/[^\s/?#:@]*:([^\s/?#]+)@/
 const SECRET_WORD = /passw(?:or)?d|passphrase|secret|credential/i
 const KEY_NAME = /(?:^|[_.-])key$/i
 /** Such a name only describes a secret, or holds a public value. */
@@ -24,9 +22,7 @@ const ORIGINALS_MAX = 1_000
 export function secretTestFor(values: readonly NamedValue[]): SecretTest {
   const originals = values
     .filter(({ name, value }) => mayBeSecret(name, value))
-    .flatMap(({ value }) => [value, URL_PASSWORD.exec(value)?.[1] ?? ''])
-    // A password such as `postgres` also appears by chance.
-    .filter(text => isPasswordLike(text) && !text.includes('${'))
+    .flatMap(({ value }) => distinctiveParts(value))
   const texts = [...new Set(originals)].slice(0, ORIGINALS_MAX)
   return (name, value) => mayBeSecret(name, value) || texts.some(text => value.includes(text))
 }

@@ -86,14 +86,33 @@ export function secretKeys(
     someText(key, value, (name, text) => {
       if (!isSecretText(name, text)) return false
       found.add(key)
-      if (isExpanded ? text.length >= COPY_LENGTH_MIN : isPasswordLike(text)) originals.add(text)
+      if (isExpanded && text.length >= COPY_LENGTH_MIN) originals.add(text)
+      for (const part of distinctiveParts(text)) originals.add(part)
       return false
     })
   const texts = [...originals]
-  const isCopy = (_: string, text: string): boolean => texts.some(original => text.includes(original))
-  return candidates
-    .filter(([key, value]) => found.has(key) || someText(key, value, isCopy))
-    .map(([key]) => key)
+  return candidates.filter(([key, value]) => found.has(key) || hasCopy(value, texts)).map(([key]) => key)
+}
+
+/** Returns the parts of a secret that no other value contains by chance: its texts, and the passwords inside them. */
+export function distinctiveParts(secret: unknown): readonly string[] {
+  const parts: string[] = []
+  someText('', secret, (_, whole) => {
+    const text = whole.slice(0, SCAN_LENGTH_MAX)
+    parts.push(text.trim())
+    for (const [, password, other] of text.matchAll(URL_PASSWORD)) parts.push(password ?? other ?? '')
+    for (const setting of [...SETTINGS, ...OTHER_SETTINGS])
+      for (const [, name = '', inner = ''] of text.matchAll(setting))
+        if (isNamedSecret(name, inner) || isSuspect(name, inner)) parts.push(inner)
+    return false
+  })
+  return parts.filter(part => isPasswordLike(part) && !part.includes('${'))
+}
+
+/** Whether a value contains one of these texts. A flag never counts. */
+export function hasCopy(value: unknown, originals: readonly string[]): boolean {
+  const isCopy = (_: string, text: string): boolean => originals.some(original => text.includes(original))
+  return !isFlagEntry(value) && someText('', value, isCopy)
 }
 
 /** Whether a string or number in a value passes a test, which also receives its dotted name. */

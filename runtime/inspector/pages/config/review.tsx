@@ -64,7 +64,7 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
   const body = {
     set: written,
     remove: changes.filter(({ op }) => op === 'removed').map(({ key }) => key),
-    ...(sealing !== 'none' && open.length > 0 && { [sealing]: open }),
+    ...(open.length > 0 && { [sealing]: open }),
   }
   // A secret would appear in the shell history and the process list.
   const hasSecret =
@@ -226,7 +226,7 @@ function UrgentChoice({ isUrgent, setUrgent }: UrgentChoiceProps) {
 }
 
 /** The field of the edit that lists the likely secrets. */
-type Sealing = 'sealNew' | 'seal' | 'none'
+type Sealing = 'sealNew' | 'seal' | 'unseal'
 
 interface SealChoiceProps {
   /** Keys whose new values look like secrets. */
@@ -243,7 +243,7 @@ function SealChoice({ open, sealing, setSealing }: SealChoiceProps) {
         <select value={sealing} onChange={event => setSealing(event.currentTarget.value as Sealing)}>
           <option value="sealNew">Seal new keys</option>
           <option value="seal">Seal all</option>
-          <option value="none">Do not seal</option>
+          <option value="unseal">Do not seal</option>
         </select>
       </label>{' '}
       Central stores sealed values encrypted, and processes receive them decrypted. If kube-sync delivers this

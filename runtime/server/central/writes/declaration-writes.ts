@@ -40,6 +40,7 @@ import { withAttachedFiles } from './parse-ahead.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { documentAt, editedSet, pathRequestOf } from '../../../core/leader/prepare/versions/edited-set.ts'
+import { withCopiesSealed } from '../../../core/leader/prepare/versions/keys-to-seal.ts'
 import type { JobView } from '../../../core/contract/job-views.ts'
 import { asSliced, runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
@@ -192,7 +193,7 @@ function entriesJob(context: WritesContext, change: EntryChange, caller: Caller)
   const prepare = (preparation: Preparation): Sliced<PreparedApply> =>
     isRollback === true
       ? asSliced(prepareConfigUndo(preparation, submission, change))
-      : prepareEntriesSliced(preparation, submission, change)
+      : prepareEntriesSliced(preparation, submission, withCopiesSealed(preparation, caller, change))
   return { submission, prepare }
 }
 
@@ -211,7 +212,9 @@ async function importEntries(
     // Authorize first, because an error about the running versions would reveal a hidden path.
     if (firstHiddenSet(preparation.view, caller.principal, named) !== undefined)
       return prepareApply(preparation, submission, named)
-    const edited = changes.map(change => editedSet(preparation, change))
+    const edited = changes.map(change =>
+      editedSet(preparation, withCopiesSealed(preparation, caller, change)),
+    )
     prepared = yield* prepareApplySliced(preparation, submission, edited, changes.map(pathRequestOf))
     return prepared
   })

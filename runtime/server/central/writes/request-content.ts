@@ -12,7 +12,7 @@ import type { Confirmations, MergeOptions, RequestContent } from '../../../core/
 import { refuseTooLarge } from '../../../core/leader/fold-ahead.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { headOf } from '../../../core/leader/prepare/plan/compile-job.ts'
-import { keysToSeal } from '../../../core/leader/prepare/versions/keys-to-seal.ts'
+import { keysToSeal, withCopiesSealed } from '../../../core/leader/prepare/versions/keys-to-seal.ts'
 import { editedSet, pathRequestOf, withSealed } from '../../../core/leader/prepare/versions/edited-set.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { affectedBy } from '../../../core/leader/commands/approvals.ts'
@@ -97,7 +97,7 @@ export function compileDraft(
   caller: Caller,
   given: RequestContent,
 ): { readonly wording: Omit<RequestDraft, 'needed'> } & Pick<Prepared, 'blobs'> {
-  const content = sealedContent(preparation, read, given)
+  const content = sealedContent(preparation, read, caller, given)
   const { digest, bytes } = canonicalDraft(content)
   const blobs = [{ digest, bytes }]
   try {
@@ -322,12 +322,14 @@ function problemsOf({ message, errors }: KonorError): readonly DraftProblem[] {
 function sealedContent(
   preparation: Preparation,
   read: ReadSources,
+  caller: Caller,
   { changes, sources, evidence, pipeline, ...options }: RequestContent,
 ): RequestContent {
   return {
     changes: changes.map(({ sealNew, ...change }) => {
       const { path, set, unseal } = change
-      const given = withSealed(preparation.seals, path, set, keysToSeal(preparation, { ...change, sealNew }))
+      const keys = keysToSeal(preparation, withCopiesSealed(preparation, caller, { ...change, sealNew }))
+      const given = withSealed(preparation.seals, path, set, keys)
       return { ...change, set: sealAt(preparation, path, given, { ...(unseal && { unseal }) }) }
     }),
     sources: sealedSources(preparation, read, sources),

@@ -43,12 +43,11 @@ import { entryOf } from '../../../manifest/value-schema.ts'
 import { NO_ENTRIES } from '../../../planner/observed.ts'
 import { type EffectiveEntries, valuesOf } from '../../../planner/resolve-bundle.ts'
 import { agreedBaseline, baselineOf, liveVersions, runningGroups } from '../versions/baseline.ts'
-import { authorizeCommand } from '../../commands/authorize.ts'
 import { pinnedEntries } from '../../committed-values.ts'
 import type { GroupValues } from './gate-condition.ts'
-import { inputOf } from '../../input-of.ts'
 import { jobsRelayering } from '../../job-scope.ts'
 import { BlobsNeeded } from '../../leader.ts'
+import { mayReveal } from '../../may-reveal.ts'
 import type { Preparation } from '../../preparation.ts'
 import { groupNamed, groupsLayering } from '../../state-queries.ts'
 
@@ -241,12 +240,11 @@ export class SchemaCheck {
    * `pattern` at a time, in previews or through a group that layers it.
    */
   #mayOpen(schema: SchemaAt, path: string): boolean {
-    const { principal, scopes } = this.#caller
+    const { principal } = this.#caller
     const isOwnSchema = this.#isUnder(schema)(path)
     if (isOwnSchema && (!isUser(principal) || isSchemaUnchanged(this.#preparation.view, path, schema)))
       return true
-    const reveal = inputOf(this.#caller, 'reveal', { path, keys: [] })
-    return scopes.includes('admin') && authorizeCommand(this.#preparation, reveal) === undefined
+    return mayReveal(this.#preparation, this.#caller, path)
   }
 
   /** Returns the entries as a schema sees them, before or after the job. */

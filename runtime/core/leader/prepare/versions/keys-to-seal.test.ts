@@ -15,3 +15,23 @@ test('a guess seals only new keys, and none in a path that kube-sync delivers', 
   t.deepEqual(await sealedAfterEdit('/dev'), ['token'])
   t.deepEqual(await sealedAfterEdit('/prod'), [])
 })
+
+const sealedKeys = async (pipeline: Pipeline, path: string): Promise<readonly string[]> =>
+  Object.entries(await pipeline.declared(path)).flatMap(([key, value]) => (isSealed(value) ? key : []))
+
+test('an edit seals a copy of a secret that another layer of its group has sealed', async t => {
+  const pipeline = await Pipeline.start(t)
+  const secrets = { pw: 'Xk29skdLqP0', url: 'amqp://app:Zt41mmqR7a@queue', word: 'postgres' }
+  await pipeline.set('/base', secrets, { seal: Object.keys(secrets) })
+  await pipeline.finish()
+  const copies = {
+    name: 'app/Xk29skdLqP0@db',
+    login: 'app Zt41mmqR7a',
+    open: 'Xk29skdLqP0',
+    kind: 'postgres',
+  }
+  await pipeline.set('/dev', copies, { unseal: ['open'] })
+  t.deepEqual((await sealedKeys(pipeline, '/dev')).toSorted(), ['login', 'name'])
+  await pipeline.set('/dev', { open: 'Xk29skdLqP0 again' })
+  t.false((await sealedKeys(pipeline, '/dev')).includes('open'), 'the choice of plain text holds')
+})

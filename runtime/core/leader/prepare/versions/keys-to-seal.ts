@@ -1,7 +1,11 @@
 import { isKubeSync } from '../../../../../actors/domain/report.ts'
+import { isSealed } from '../../../../lib/sealing/sealed-value.ts'
+import type { Caller } from '../../../contract/caller.ts'
 import type { EntryChange } from '../../../contract/writes.ts'
 import { contextOf } from '../../../kernel/actor-record.ts'
 import type { StateView } from '../../../kernel/kernel-state.ts'
+import { distinctiveParts, hasCopy } from '../../../manifest/detect-secrets.ts'
+import { mayReveal } from '../../may-reveal.ts'
 import type { Preparation } from '../../preparation.ts'
 import { groupsLayering } from '../../state-queries.ts'
 import { declaredSet } from './documents-to-changes.ts'
@@ -15,6 +19,44 @@ export function keysToSeal(
   const { entries } = declaredSet(preparation, path)
   const added = sealNew.filter(key => Object.hasOwn(set, key) && !Object.hasOwn(entries, key))
   return [...new Set([...seal, ...added.filter(key => !unseal.includes(key))])]
+}
+
+/** Bounds the time of the search for copies. */
+const ORIGINALS_MAX = 1_000
+
+/**
+ * Adds to `seal` the keys whose value newly contains a sealed value of this path, or of another layer of its groups.
+ * Only secrets that the caller may reveal count, because one write would test thousands of guesses at once.
+ */
+export function withCopiesSealed<Change extends Pick<EntryChange, 'path' | 'set' | 'seal' | 'unseal'>>(
+  preparation: Preparation,
+  caller: Caller,
+  change: Change,
+): Change {
+  const { path, set, seal = [], unseal = [] } = change
+  const decided = new Set([...seal, ...unseal])
+  // A kill switch reads no other layer.
+  const open = Object.keys(set).filter(key => !decided.has(key) && hasCopy(set[key], ['']))
+  if (open.length === 0) return change
+  const originals = sealedTextsAround(preparation, caller, path)
+  if (originals.length === 0 || hasKubeSync(preparation.view, path)) return change
+  const { entries } = declaredSet(preparation, path)
+  const copies = open.filter(key => hasCopy(set[key], originals) && !hasCopy(entries[key], originals))
+  return copies.length === 0 ? change : { ...change, seal: [...seal, ...copies] }
+}
+
+function sealedTextsAround(preparation: Preparation, caller: Caller, path: string): readonly string[] {
+  const layers = groupsLayering(preparation.view, path).flatMap(({ sets }) => sets)
+  const texts = [...new Set([path, ...layers])].flatMap(one => {
+    const sealed = Object.entries(declaredSet(preparation, one).entries).filter(([, value]) =>
+      isSealed(value),
+    )
+    if (sealed.length === 0 || !mayReveal(preparation, caller, one)) return []
+    return Object.values(preparation.seals.openKnown(one, Object.fromEntries(sealed))).flatMap(
+      distinctiveParts,
+    )
+  })
+  return [...new Set(texts)].slice(0, ORIGINALS_MAX)
 }
 
 /** `kube-sync` rejects a sealed value unless its binding has a Secret, and central does not know the bindings. */
