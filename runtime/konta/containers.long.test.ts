@@ -94,12 +94,12 @@ testWithDocker(
   async t => {
     const { app, write, commit, konta, status, data } = kontaServer(t)
     const name = app('web')
-    const release = (script: string) => {
+    const release = (script: string, more = {}) => {
       const command = ['/bin/busybox', 'sh', '-c', script]
       const environment = { TOKEN: '${TOKEN}', MODE: '${MODE:-}', PASSWORD: '${PASSWORD}' }
       const main = { image: IMAGE, network_mode: 'none', stop_grace_period: '1s', command, environment }
       const files = {
-        'compose.yaml': JSON.stringify({ services: { main } }),
+        'compose.yaml': JSON.stringify({ services: { main: { ...main, ...more } } }),
         '.env': 'PASSWORD=pa$SWORD42\n',
       }
       write(name, { files })
@@ -125,6 +125,11 @@ testWithDocker(
     t.regex(readFileSync(file, 'utf8'), /^main \| \S+ unknown option 4711\n$/)
     t.is(statSync(file).mode & 0o077, 0)
     t.notRegex(text + (await status(name)).reason, /option 4711/)
+
+    const check = ['CMD', '/bin/busybox', 'sh', '-c', 'echo no table $$((4700 + 12)); exit 1']
+    release('sleep 9999', { healthcheck: { test: check, interval: '200ms', retries: 2 } })
+    t.notRegex((await printed(FAILED)) + (await status(name)).reason, /table 4712/)
+    t.regex(readFileSync(file, 'utf8'), /^(main \| health check exited with 1: no table 4712\n){2,5}$/)
   },
 )
 

@@ -6,10 +6,14 @@ import { writeAtomically } from './state-file.ts'
 
 const LINES_MAX = 100
 const CHARACTERS_MAX = 65_536
+/** Docker keeps the last five health checks of a container, with 4 KiB of output each. Its log has none of them. */
+const FAILED_CHECKS =
+  '{{with .State.Health}}{{range .Log}}{{if .ExitCode}}health check exited with {{.ExitCode}}: {{println .Output}}{{end}}{{end}}{{end}}'
 
 /**
- * Saves the last output of a failed release's containers, because the rollback removes them. The output can contain
- * secrets, so it goes to a private file and never to a log. Returns that file, unless no container printed anything.
+ * Saves the last output of a failed release's containers and of their failed health checks, because the rollback
+ * removes them. The output can contain secrets, so it goes to a private file and never to a log. Returns that file,
+ * unless there is no output.
  */
 export async function saveFailureOutput(
   dataDir: string,
@@ -28,13 +32,16 @@ export async function saveFailureOutput(
   return file
 }
 
-async function outputOf({ id, service }: ObservedContainer): Promise<string> {
-  const args = ['logs', '--timestamps', `--tail=${LINES_MAX}`, id]
-  const { stdout, stderr } = await runCommand('docker', args, { outputMax: CHARACTERS_MAX })
-  // Each line starts with its time, so sorting merges the two streams.
-  const lines = `${stdout}\n${stderr}`.split('\n').filter(line => line !== '')
-  return lines
-    .toSorted()
+async function outputOf({ id, service, hasHealthCheck }: ObservedContainer): Promise<string> {
+  const docker = (...args: readonly string[]) =>
+    runCommand('docker', [...args, id], { outputMax: CHARACTERS_MAX })
+  const { stdout, stderr } = await docker('logs', '--timestamps', `--tail=${LINES_MAX}`)
+  const checks = hasHealthCheck
+    ? (await docker('container', 'inspect', '--format', FAILED_CHECKS)).stdout
+    : ''
+  // Each line of the log starts with its time, so sorting merges the two streams.
+  return [...`${stdout}\n${stderr}`.split('\n').toSorted(), ...checks.split('\n')]
+    .filter(line => line !== '')
     .map(line => `${service} | ${line}\n`)
     .join('')
 }
