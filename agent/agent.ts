@@ -101,6 +101,8 @@ export interface RunningAgent {
   readonly container: Pick<Container, 'stopRequested' | 'failed'> | undefined
   /** Central has rejected the node's identity, so no change reaches the node until it joins again. */
   readonly isUnknownToCentral: boolean
+  /** The last connection attempt at each of central's addresses has failed. */
+  readonly isCentralUnreachable: boolean
   /** The advertised gossip address as `IP:PORT`. Undefined while the node does not take part in gossip. */
   readonly gossipAddress: string | undefined
   /** This node's view of the other cluster members. */
@@ -292,6 +294,10 @@ class Agent implements RunningAgent {
 
   get isUnknownToCentral(): boolean {
     return this.#central.admission.isUnknown
+  }
+
+  get isCentralUnreachable(): boolean {
+    return this.#central.isUnreachable
   }
 
   get gossipAddress(): string | undefined {

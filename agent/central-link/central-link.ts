@@ -12,9 +12,10 @@ import { LINK_VALUE_KEYS_MAX } from '../../actors/domain/message-bounds.ts'
 import type { MeasuredMessage } from '../../runtime/network/links/protocol.ts'
 import type { ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 import type { Backoff } from '../../runtime/lib/io/backoff.ts'
+import type { CancelTimer } from '../../runtime/lib/ports/clock.ts'
 import { Admission } from './admission.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
-import { centralAddresses, explainLinkError, whyUnserved } from './joining.ts'
+import { centralAddresses, explainLinkError, whyUnserved, withTokensPending } from './joining.ts'
 import { memberIdOf } from '../../runtime/network/gossip/wire/member-identity.ts'
 import { CentralSession } from './central-session.ts'
 import { JournalPositionTracker } from './journal-position-tracker.ts'
@@ -27,6 +28,8 @@ import type { FormerKeysLookup } from '../../runtime/network/links/former-keys.t
 /** Reconnect backoff. A fleet reconnects within seconds, without a thundering herd. */
 export const CENTRAL_BACKOFF: Backoff = { minMs: 200, maxMs: 5_000 }
 export const DIAL_TIMEOUT_MS = 10_000
+/** Central limits the failed redemptions of an address, and its alert ends after 15 minutes without one. */
+export const TOKEN_RETRY_MS = 10 * 60_000
 /** Report sequence numbers per agent start. `boot` counts the starts, so the sequence always increases. */
 export const SEQS_PER_BOOT = 2 ** 32
 
@@ -49,6 +52,9 @@ export class CentralLink {
   #sent = 0
   #status: CentralLinkStatus = 'down'
   #linkError: Error | undefined
+  /** Consecutive connection attempts that gave no link. */
+  #failedDials = 0
+  #cancelTokenRetry: CancelTimer | undefined
 
   constructor(options: CentralLinkOptions) {
     this.#options = options
@@ -78,6 +84,11 @@ export class CentralLink {
 
   get status(): CentralLinkStatus {
     return this.#status
+  }
+
+  /** Whether the last attempt at each address has failed. The attempts take turns. */
+  get isUnreachable(): boolean {
+    return this.#failedDials >= centralAddresses(this.#options.store.state).split(',').length
   }
 
   /** Whether central has recorded every change. */
@@ -113,6 +124,7 @@ export class CentralLink {
       },
       onLink: (link, address) => this.#open(link, address),
       onDown: down => {
+        if (!down.wasUp) this.#failedDials++
         this.#linkError = explainLinkError(down.reason, store.state)
         this.#outages.down({ ...down, reason: this.#linkError })
       },
@@ -176,6 +188,9 @@ export class CentralLink {
     if (isGraceful) this.#session?.leave()
     this.#reporter.linkDown()
     await this.#reconnectingLink?.stop()
+    this.#cancelTokenRetry?.()
+    // A late rejection must start no timer.
+    this.#cancelTokenRetry = () => {}
     await this.history.persist()
   }
 
@@ -192,6 +207,10 @@ export class CentralLink {
       admission: this.admission,
       run: this.#run,
       advanceSeqPast: seq => this.#advanceSeqPast(seq),
+      onFatal: error => {
+        this.#retryTokensLater()
+        this.#options.onFatal(error)
+      },
       onWelcomed: () => {
         if (this.#session !== session) return
         this.#status = 'up'
@@ -206,10 +225,28 @@ export class CentralLink {
     })
     this.#session = session
     this.#status = 'joining'
+    this.#failedDials = 0
     this.#options.membership.linked(link.localAddress)
     void link.closed.then(() => this.#onClosed(session))
     session.begin()
     return session
+  }
+
+  /** The agent of `konor run --join` outlives a rejection. A token file may be renewed, and a use may become free. */
+  #retryTokensLater(): void {
+    const { store, clock, logger, rereadTokens } = this.#options
+    if (this.#cancelTokenRetry !== undefined || this.admission.tokens.length === 0) return
+    this.#cancelTokenRetry = clock.startTimer(TOKEN_RETRY_MS, () => {
+      this.#cancelTokenRetry = undefined
+      this.admission.renew(rereadTokens?.() ?? [])
+      store
+        .update(state => withTokensPending(state, this.admission.tokens))
+        .then(() => this.#reconnectingLink?.link?.close())
+        .catch((err: unknown) => {
+          logger.warn({ err }, 'cannot write the agent state to retry its token')
+          this.#retryTokensLater()
+        })
+    })
   }
 
   get #lastSeq(): number {

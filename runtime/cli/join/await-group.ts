@@ -6,7 +6,7 @@ import type { LastJoin } from './node-directory.ts'
 
 /** How long a node without stored values waits for central, unless `--timeout` is set. */
 const FIRST_JOIN_MS = 60_000
-/** How long a node with stored values waits for central. Any other node then prints why it waits. */
+/** How long a node with stored values waits for a silent central. Any other node then prints why it waits. */
 const GRACE_MS = 2_000
 /** How long a new node waits for the committed revision. The wrapper then waits, and prints why. */
 const FIRST_REVISION_MS = 10_000
@@ -24,8 +24,9 @@ export interface GroupWait {
 }
 
 /**
- * Resolves when central has described the group, or soon without central if the node has stored values. Resolves with
- * undefined if it is stopped first. Throws `KONOR_AGENT_BAD_TOKEN`, `KONOR_RUN_NOT_JOINED` and `KONOR_RUN_USAGE`.
+ * Resolves when central has described the group. With stored values, it also resolves if central is unreachable or
+ * silent, or rejects the token. Resolves with undefined if it is stopped first.
+ * Throws `KONOR_AGENT_BAD_TOKEN`, `KONOR_RUN_NOT_JOINED` and `KONOR_RUN_USAGE`.
  */
 export async function awaitGroup(wait: GroupWait): Promise<LastJoin | undefined> {
   const { agent, last, timeoutMs = FIRST_JOIN_MS, stop, clock, print } = wait
@@ -33,7 +34,6 @@ export async function awaitGroup(wait: GroupWait): Promise<LastJoin | undefined>
   let rejection: Error | undefined
   void agent.ended.then(error => (rejection = error))
   for (let hasPrinted = false; !stop.aborted;) {
-    if (rejection !== undefined) throw rejection
     const group = groupOf(wait)
     const processes = agent.groups.listedProcesses(group)
     if (processes !== undefined) {
@@ -41,10 +41,12 @@ export async function awaitGroup(wait: GroupWait): Promise<LastJoin | undefined>
       return stop.aborted ? undefined : { node: agent.node, group, processes }
     }
     const waitedMs = clock.monotonicMs() - beganMs
-    if (waitedMs >= Math.min(GRACE_MS, timeoutMs) && agent.groups.state(group) !== undefined) {
-      print('central has not responded: starting with the stored values')
+    const cause = whyWaitEnds(agent, rejection, waitedMs >= Math.min(GRACE_MS, timeoutMs))
+    if (cause !== undefined && agent.groups.state(group) !== undefined) {
+      print(`${cause}: starting with the stored values`)
       return { node: agent.node, group, processes: last?.group === group ? last.processes : [] }
     }
+    if (rejection !== undefined) throw rejection
     const why = (): string => agent.whyUnserved(group) ?? 'central has not responded'
     if (waitedMs >= timeoutMs)
       throw new KonorError(
@@ -58,6 +60,12 @@ export async function awaitGroup(wait: GroupWait): Promise<LastJoin | undefined>
     await new Promise<void>(next => clock.startTimer(POLL_MS, next))
   }
   return undefined
+}
+
+function whyWaitEnds(agent: RunningAgent, rejection: Error | undefined, isLate: boolean): string | undefined {
+  if (rejection !== undefined) return 'central rejected the token'
+  if (agent.isCentralUnreachable) return 'central is unreachable'
+  return isLate ? 'central has not responded' : undefined
 }
 
 /** A wrapper that connects earlier receives that revision as a change, so a failed start would reject it. */

@@ -164,7 +164,7 @@ async function remember(path: string, joined: LastJoin): Promise<void> {
 function printRejection(error: Error | undefined): void {
   if (error === undefined) return
   for (const line of reportError(error, false).text.trimEnd().split('\n')) printRunNote(line)
-  printRunNote('the program keeps its values, and gets no change until it is restarted with a valid token')
+  printRunNote('the program keeps its values, and gets no change until the node joins with a valid token')
 }
 
 /** The wrapper masks secrets only in its own errors. */
