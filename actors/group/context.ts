@@ -63,6 +63,15 @@ export interface RunTime {
   readonly candidate?: Revision
 }
 
+/** The last time that central refused a token of the group, although its secret was right. */
+export interface RefusedToken {
+  readonly token: string
+  readonly reason: 'revoked' | 'exhausted' | 'expired' | 'invalid'
+  readonly atMs: number
+  /** When central first accepted a token of the group afterwards. */
+  readonly acceptedAtMs?: number
+}
+
 /** A revision in any of the cluster's journal timelines. */
 export interface ReportedRevision {
   readonly timeline: number
@@ -176,6 +185,8 @@ export interface GroupContext extends StoredSettings {
   readonly replacement?: { readonly since: Revision; readonly seq: number }
   /** For `konor doctor`. The fold never reads them. Since fold version 34. */
   readonly busyTimes?: readonly BusyTime[]
+  /** Since fold version 36. */
+  readonly refusedToken?: RefusedToken
   /** Newest first. Since fold version 30. */
   readonly brokenRoutes?: readonly BrokenRoute[]
   /** A user declared that the failed requests of the changes up to this revision are intended. */
@@ -333,6 +344,7 @@ export type GroupEvent =
       readonly departure?: Departure
     }
   | { readonly type: 'RESTARTS_CHANGED' }
+  | { readonly type: 'RECORD_REFUSED_TOKEN'; readonly refusedToken: RefusedToken }
   | { readonly type: 'WAS_BUSY'; readonly times: readonly BusyTime[] }
   /** `isOld` means that the crash loop predates the node's revision. */
   | ({ readonly type: 'CRASHED'; readonly revision?: Revision; readonly isOld?: true } & Crash)

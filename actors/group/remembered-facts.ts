@@ -8,6 +8,9 @@ export const factUpdates = {
   recordLayerEdits: (_: GroupContext, { edits }: On<GroupEvent, 'RECORD_LAYER_EDITS'>) => ({
     layerEdits: edits.length === 0 ? undefined : edits,
   }),
+  recordRefusedToken: (_: GroupContext, { refusedToken }: On<GroupEvent, 'RECORD_REFUSED_TOKEN'>) => ({
+    refusedToken,
+  }),
   recordBusyTimes: ({ busyTimes = [] }: GroupContext, { times }: On<GroupEvent, 'WAS_BUSY'>) => ({
     busyTimes: withBusyTimes(busyTimes, times),
   }),

@@ -123,6 +123,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     on: {
       RESPEC: { actions: ['setSpec', 'announceDeclared'] },
       RECORD_LAYER_EDITS: { actions: 'recordLayerEdits' },
+      RECORD_REFUSED_TOKEN: { actions: 'recordRefusedToken' },
       WAS_BUSY: { actions: 'recordBusyTimes' },
       CLAIM: { actions: 'recordNonOperatorChange' },
       REKEY: { actions: 'advanceKeyGeneration' },

@@ -30,6 +30,7 @@ import { createTokenMint } from './writes/token-mint.ts'
 import { type ServerRegistry } from './module.ts'
 import type { SourceControl } from '../../core/contract/source-views.ts'
 import { mergeControlParts } from './merge-control-parts.ts'
+import { refusedTokens } from '../../monitoring/health/refused-tokens.ts'
 import { linkFaults } from '../../monitoring/health/link-faults.ts'
 import { blockedSyncs } from '../../monitoring/health/blocked-syncs.ts'
 import { driftedFiles, unwritableDisks } from '../../monitoring/health/watch-node-reports.ts'
@@ -122,6 +123,7 @@ export async function composeLeader(
     unwritableDisks,
     blockedSyncs(clock),
     ...linkFaults(clock),
+    ...refusedTokens(clock),
     links.clones,
     overdueRotations(
       set => headRotations(schemaReading(leader, options), set),

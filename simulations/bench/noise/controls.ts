@@ -4,6 +4,7 @@ import { type LoadEffect, warmUpFactor } from '../../cluster/varied-traffic.ts'
 import { afflict, type Symptom } from '../../company/symptoms.ts'
 import type { Range } from '../../drills/traffic-events.ts'
 import { CHANGE, type Phase, type Script } from './scene.ts'
+import { TOKEN_CONTROLS } from './token-controls.ts'
 
 /** Harm that begins with the write must stop the change. Any other harm must page. */
 export interface Control extends Script {
@@ -69,4 +70,5 @@ export const CONTROLS: readonly Control[] = [
       for (const node of nodes.slice(0, 2)) fleet.terminate(node)
     },
   },
+  ...TOKEN_CONTROLS,
 ]

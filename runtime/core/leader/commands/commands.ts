@@ -48,6 +48,7 @@ import {
   undrainNodeCommand,
 } from './nodes.ts'
 import { allowUserCommand, recordUserCommand, revokeUserCommand } from './users.ts'
+import { tokenRefusedCommand } from './refused-tokens.ts'
 import { requestCommand } from './requests.ts'
 import { cancelCommand, controlCommand, rollbackCommand } from './rollout.ts'
 import { createTokenCommand, redeemCommand, revokeTokenCommand } from './tokens.ts'
@@ -109,6 +110,7 @@ const COMMANDS = {
   receiver: { scope: 'system', apply: receiverCommand },
   'broken-routes': { scope: 'system', apply: brokenRoutesCommand },
   'request-verdict': { scope: 'system', apply: requestVerdictCommand },
+  'token-refused': { scope: 'system', apply: tokenRefusedCommand },
   timer: { scope: 'system', apply: timerCommand },
 } as const satisfies Readonly<Record<string, Command>>
 

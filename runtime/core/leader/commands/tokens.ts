@@ -7,6 +7,7 @@ import {
 import { type Address, hasKind } from '../../../../actors/domain/address.ts'
 import { SINCE } from '../../../../actors/domain/fold-version.ts'
 import { type Instruction, spawn, type Stamp, send } from '../../../../actors/domain/instruction.ts'
+import type { RefusedToken } from '../../../../actors/group/context.ts'
 import { grantOf, type TokenContext } from '../../../../actors/token/statechart.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
 import { needsRoles, userOf, sameIdentityAs } from '../../governance/user.ts'
@@ -18,6 +19,7 @@ import { joinedVia } from '../selection.ts'
 import { storeReceipt, idempotent } from './idempotency.ts'
 import { recordOpenJoin } from './open-groups.ts'
 import { notFound, refuse } from './refusals.ts'
+import { recordAcceptance } from './refused-tokens.ts'
 import { bindLabels } from './selectors.ts'
 import { whyTokenInvalid } from './token-validity.ts'
 import { ephemeralField } from '../../../../actors/domain/token.ts'
@@ -187,6 +189,7 @@ export const redeemCommand: CommandHandler<RedeemBody> = (view, input, at, { fol
       ...(group === undefined ? [] : addGroup(view, group, node)),
       ...(group === undefined ? [] : recordOpenJoin(view, { node, group, by: token.by }, foldVersion)),
       ...binding,
+      ...recordAcceptance(view, token, at.wallMs),
     ],
   }
 }
@@ -198,10 +201,6 @@ function addGroup(view: StateView, group: string, node: string): Instruction[] {
   return held === 'labels' ? [send(subscriptionAddress(group, node), { type: 'REDEEMED' })] : []
 }
 
-function refused(
-  reason: 'unknown' | 'revoked' | 'exhausted' | 'expired' | 'invalid',
-  message: string,
-  audit: Audit,
-): CommandResult {
+function refused(reason: 'unknown' | RefusedToken['reason'], message: string, audit: Audit): CommandResult {
   return refuse('KONOR_ENGINE_TOKEN_REFUSED', `${message}. Ask an admin for a new one`, { reason }, audit)
 }

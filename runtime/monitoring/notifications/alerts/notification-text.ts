@@ -93,6 +93,11 @@ const KINDS: Readonly<Record<string, KindText>> = {
     title: 'node is flapping',
     advice: "Check the node's network and load. Run konor node health NAME to see its measurements.",
   },
+  'locked-out-group': {
+    title: 'no node works, and new ones cannot join',
+    advice:
+      'Run konor token create NAME, with --ephemeral for containers, and deploy that token. If the service is retired, delete its group.',
+  },
   'log-replicas': {
     title: 'NATS replica is unavailable',
     advice: 'Start or replace that NATS server. Do not restart another one until this alert clears.',
@@ -132,6 +137,11 @@ const KINDS: Readonly<Record<string, KindText>> = {
     title: 'change refuses requests',
     advice:
       'Unless the policy has onRefusals: warn, such a change stops if successes lose pace while other nodes are left to compare with.',
+  },
+  'refused-token': {
+    title: 'nodes cannot join with their token',
+    advice:
+      "Run konor token create NAME, with --ephemeral for containers, and deploy that token. Central's log has the address of each refused node.",
   },
   'slow-requests': {
     title: 'requests got slower with a change',

@@ -30,6 +30,7 @@ import {
 } from './link-host-options.ts'
 import type { MonitoredLink } from './liveness-monitor.ts'
 import { checkHello, type SessionHost, acceptMeasured, acceptPing, welcomeOf } from './session-host.ts'
+import { recordRefusal } from './record-refusal.ts'
 import { RevisionSurvey } from './revision-survey.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
@@ -245,6 +246,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
         { code, reason: why, tokenId: token, from: this.link.remoteAddress },
         'rejected a join token',
       )
+      void recordRefusal(this.#host, token, thrown)
       if (code === 'KONOR_LINK_ATTEMPTS' || ++this.#failures >= REDEEM_FAILURES_PER_LINK_MAX)
         return this.refuse(code, why, token)
       this.#host.counters.refused++
