@@ -141,6 +141,8 @@ const processReportShape = wire.struct({
   loads: wire.optional(wire.oneOf(...LOAD_MODES)),
   /** `konor run` does not start the program. */
   withoutCommand: wire.flag,
+  /** `konor run` cannot see the program hang, because it has no `--port`, `--health` or `--scrape`. */
+  unprobed: wire.flag,
   canary: wire.optional(wire.oneOf(...CANARY_STATES)),
   /** It acts for workloads that run no pod, so it tests nothing. */
   idle: wire.flag,

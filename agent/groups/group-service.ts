@@ -51,6 +51,8 @@ export interface Registration {
   readonly loads?: LoadMode
   /** Another supervisor starts that program. */
   readonly withoutCommand?: true
+  /** It cannot see that program hang. */
+  readonly unprobed?: true
   /** It is a one-off program. */
   readonly once?: true
 }

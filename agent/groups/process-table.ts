@@ -69,6 +69,7 @@ export interface MissingProcess {
   readonly wrapper?: true
   readonly loads?: LoadMode
   readonly withoutCommand?: true
+  readonly unprobed?: true
 }
 
 /** The status of the processes that read a group on this node. */
@@ -87,18 +88,23 @@ interface Instance {
   readonly wrapper?: true
   readonly loads?: LoadMode
   readonly withoutCommand?: true
+  readonly unprobed?: true
 }
 
 /** How a process applies a revision, from its `hello`. */
-type Traits = Pick<Instance, 'slow' | 'restartsOnChange' | 'wrapper' | 'loads' | 'withoutCommand'>
+type Traits = Pick<
+  Instance,
+  'slow' | 'restartsOnChange' | 'wrapper' | 'loads' | 'withoutCommand' | 'unprobed'
+>
 
-function traitsOf({ slow, restartsOnChange, wrapper, loads, withoutCommand }: Traits): Traits {
+function traitsOf({ slow, restartsOnChange, wrapper, loads, withoutCommand, unprobed }: Traits): Traits {
   return {
     ...(slow && { slow }),
     ...(restartsOnChange && { restartsOnChange }),
     ...(wrapper && { wrapper }),
     ...(loads && { loads }),
     ...(withoutCommand && { withoutCommand }),
+    ...(unprobed && { unprobed }),
   }
 }
 

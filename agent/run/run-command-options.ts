@@ -346,3 +346,10 @@ export function scrapeMetricOf({
     '--scrape-metric: expected a metric name without labels and of at most 256 characters, such as shop_responses_total',
   )
 }
+
+/** Returns the field of `hello` for a program whose hang `konor run` cannot see. A silent log may be an idle one. */
+export function unprobedField(options: Pick<RunCommandOptions, 'port' | 'health' | 'scrape'>): {
+  readonly unprobed?: true
+} {
+  return (options.port ?? options.health ?? options.scrape) === undefined ? { unprobed: true } : {}
+}

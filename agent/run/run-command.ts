@@ -17,6 +17,7 @@ import {
   deliveryOf,
   printRunNote,
   type RunCommandOptions,
+  unprobedField,
 } from './run-command-options.ts'
 import { describeLastRun, readLastRunVariables } from './last-variables.ts'
 import { inheritedEnvironment } from './dev-variables.ts'
@@ -256,7 +257,7 @@ class CommandRun {
         requests: this.#watch.requests,
         restartsOnChange: this.#delivery.onChange.does === 'restart',
         wraps: 'service',
-        program: { loads: loadModeOf(this.#delivery, this.#options.verify) },
+        program: { loads: loadModeOf(this.#delivery, this.#options.verify), ...unprobedField(this.#options) },
       },
     )
     return opening

@@ -20,6 +20,7 @@ import {
   fileSpecsOf,
   printRunNote,
   type RunCommandOptions,
+  unprobedField,
 } from './run-command-options.ts'
 import { stalenessText } from './running-command.ts'
 import { templateText } from './templates/template-spec.ts'
@@ -187,7 +188,10 @@ class FileSync {
           }),
         onSealed: value => outputMask?.add(value),
         wraps: this.#options.once === true ? 'once' : 'service',
-        program: this.#options.once === true ? undefined : { loads, withoutCommand: true },
+        program:
+          this.#options.once === true
+            ? undefined
+            : { loads, withoutCommand: true, ...unprobedField(this.#options) },
         signal,
         secrets,
       },

@@ -88,7 +88,9 @@ export interface ConnectInternals {
   /** Set by `konor run`, which acts for a service or for a one-off program. */
   readonly wraps?: 'service' | 'once'
   /** Set by `konor run` for a service. */
-  readonly program?: { readonly loads: LoadMode; readonly withoutCommand?: true } | undefined
+  readonly program?:
+    | { readonly loads: LoadMode; readonly withoutCommand?: true; readonly unprobed?: true }
+    | undefined
   /** Without this, the agent does not ask the process for request counts. */
   readonly requests?: OpenRequestSource | undefined
   /** Lets the agent skip the prepare round while the process has no validator. */

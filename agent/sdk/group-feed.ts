@@ -54,7 +54,9 @@ export interface GroupFeedOptions {
   readonly isSlow?: boolean | undefined
   readonly restartsOnChange?: boolean | undefined
   readonly wraps?: 'service' | 'once' | undefined
-  readonly program?: { readonly loads: LoadMode; readonly withoutCommand?: true } | undefined
+  readonly program?:
+    | { readonly loads: LoadMode; readonly withoutCommand?: true; readonly unprobed?: true }
+    | undefined
   readonly requests?: OpenRequestSource | undefined
   readonly clock: Clock
   readonly random: Random

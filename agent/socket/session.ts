@@ -321,6 +321,7 @@ export class ProcessSession implements RegistrationHolder {
       ...(wrapper && { wrapper }),
       ...(hello.loads && { loads: hello.loads }),
       ...(hello.withoutCommand && { withoutCommand: hello.withoutCommand }),
+      ...(hello.unprobed && { unprobed: hello.unprobed }),
       ...(hello.once && { once: hello.once }),
     }
     const taken = new Set<RegistrationHolder>()

@@ -91,6 +91,7 @@ const socketRequestShape = wire.union(
       wrapper: wire.flag,
       loads: wire.optional(wire.known(...LOAD_MODES)),
       withoutCommand: wire.flag,
+      unprobed: wire.flag,
       once: wire.flag,
     }),
     groupRequest('former-keys', {}),

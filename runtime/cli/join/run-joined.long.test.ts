@@ -79,6 +79,7 @@ test('two equal commands are two nodes, get a change, and keep their names only 
   const offline = joining(SERVICE, { KONOR_TOKEN: undefined })
   t.is(await nodeOf(offline), kept)
   t.is(offline.stdout, 'limit 5\n')
+  t.regex(offline.stderr, /central is unreachable: starting with the stored values/)
   await up()
   await pollUntil('central sees the listed process', async () =>
     /shop.*running/.test(await succeed('describe', 'node', kept ?? '')),
@@ -139,7 +140,7 @@ test('with --on-change none, the program gets no variables, and its SDK rejects 
   t.notRegex(running.stderr, /variables|old value/)
   const doctor = await konor(['doctor', 'payments'])
   t.regex(doctor.out, /^shop: .*SDK/m)
-  t.notRegex(doctor.out, /unloaded/)
+  t.notRegex(doctor.out, /unloaded|undetected-hang/)
 })
 
 test('a failed start reaches central with its output, also without mkfifo and a temporary folder', async t => {
@@ -234,6 +235,39 @@ test('the program keeps running if central rejects the token after the start', a
   t.like(await running.stop(), { code: 143 })
   t.is(running.stdout, 'limit 1000\nhangup\n')
   t.false(running.stderr.includes(token))
+})
+
+test('stored values start the program although central rejects the token', async t => {
+  const { joining, succeed, nodes } = await startPayments(t)
+  const created = await succeed('token', 'create', 'payments', '--ephemeral', '-o', 'json')
+  const { id, token } = JSON.parse(created) as NewToken
+  const first = joining(SERVICE, { KONOR_TOKEN: token })
+  await nodeOf(first)
+  await first.stop()
+  await pollUntil('central has removed the node', async () => (await nodes()) === '')
+  await succeed('token', 'revoke', id)
+  // The first restart learns of its removal. The second redeems the token at once.
+  for (let restart = 0; restart < 2; restart++) {
+    const running = joining(SERVICE, { KONOR_TOKEN: token })
+    await nodeOf(running)
+    await running.waitForOutput(/starting with the stored values[^]*KONOR_AGENT_BAD_TOKEN.*revoked/)
+    t.like(await running.stop(), { code: 143 })
+    t.is(running.stdout, 'limit 1000\n')
+  }
+})
+
+test('the doctor names a program whose hang nothing detects', async t => {
+  const { joining, konor } = await startPayments(t)
+  for (const flags of [[], ['--health', 'true']]) {
+    const running = joining([...flags, ...SERVICE])
+    let findings = ''
+    await running.waitUntil('the doctor sees the program', async () => {
+      findings = (await konor(['doctor', 'payments'])).out
+      return /^shop: /m.test(findings)
+    })
+    t.is(/undetected-hang +payments: nothing detects a hang of shop/.test(findings), flags.length === 0)
+    await running.stop()
+  }
 })
 
 test('the token file may be a pipe', async t => {

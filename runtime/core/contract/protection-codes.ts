@@ -56,6 +56,9 @@ export const GROUP_CODES = {
   'routes-ignored': { warn: '`onBrokenRoute` is not `rollback`.' },
   'no-routes': { warn: 'A service counts requests but no routes.' },
   'no-durations': { note: 'A service counts requests without their durations, so `onSlow` cannot judge it.' },
+  'undetected-hang': {
+    note: 'A service under `konor run` has no `--port`, `--health`, `--scrape` or SDK, so it can hang without an alert.',
+  },
   'unclean-exit': {
     warn: 'A service has only ever ended without closing its connection, on at least half of its nodes. Its deploys count as crashes.',
     note: 'That happened on fewer nodes.',
@@ -68,6 +71,10 @@ export const GROUP_CODES = {
   'no-upstream': {
     warn: 'The group has no `after`, and shares a ConfigSet with a group that is named like a staging environment.',
     note: 'It shares one with another group of its Namespace.',
+  },
+  'expiring-token': {
+    warn: 'A join token that future nodes depend on has ended, or is within both its last 30 days and the last fifth of its lifetime.',
+    note: 'It expires within 30 days.',
   },
   'old-agent': { warn: 'An online node runs an earlier release than central.' },
   'zero-budget': { note: 'A percentage in `failureBudget` rounds down to no node.' },
@@ -85,6 +92,10 @@ export const CENTRAL_CODES = {
   'no-tls': { warn: 'The API has no certificate, and `--public-url` names no HTTPS proxy.' },
   certificate: { warn: 'A TLS certificate of the API or of NATS expires soon.' },
   'low-disk': { warn: 'The data disk is nearly full.' },
+  'expiring-label-token': {
+    warn: 'Like `expiring-token`, for tokens that have labels and no group. The finding names the most urgent one.',
+    note: 'It expires within 30 days.',
+  },
   'open-access': { warn: 'An upgraded cluster still exempts its earlier keys and Teams from strict access.' },
   'root-key': {
     warn: "The root key started most of the last week's newest 20 jobs. Those of the Helm chart's setup do not count.",

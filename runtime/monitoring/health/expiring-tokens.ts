@@ -14,6 +14,14 @@ const EXPIRES_SOON = { withinMs: 30 * DAY_MS, withinShare: 0.2 }
 /** An ordinary token for several nodes with this lifetime usually belongs to an autoscaling group. */
 const LONG_LIFE_MS = 30 * DAY_MS
 
+/** A token that future nodes depend on, and that has ended or expires within 30 days. */
+export interface EndingToken {
+  readonly token: TokenContext
+  readonly whyInvalid: string | undefined
+  /** False while a valid token has over a fifth of its lifetime left. */
+  readonly isDue: boolean
+}
+
 /**
  * Raises an alert for each token that future nodes depend on, until it is replaced. The alert starts shortly before the
  * token expires, or when its creator loses the right to it.
@@ -22,24 +30,37 @@ export function expiringTokens(clock: Pick<Clock, 'wallMs'>): Condition {
   return {
     kind: 'expiring-token',
     clearReason: 'the token was revoked or replaced',
-    evaluate(view) {
-      const tokens = liveContexts(view.list('token')).filter(
-        token => isForFutureNodes(token) && hasGroup(view, token),
-      )
-      const invalid = new Map(tokens.map(token => [token, whyTokenInvalid(view, token, clock.wallMs())]))
-      const expiring = tokens.filter(token => invalid.get(token) ?? expiresSoon(token, clock.wallMs()))
-      if (expiring.length === 0) return []
-      const lastExpiryMs = new Map<string, number>()
-      for (const token of tokens.toSorted((a, b) => a.expiresAtMs - b.expiresAtMs))
-        if (invalid.get(token) === undefined) lastExpiryMs.set(purposeOf(token), token.expiresAtMs)
-      // Nodes that still hold an ephemeral token suggest that their Secret has not been updated.
-      const isReplaced = (token: TokenContext): boolean =>
-        lastExpiryMs.has(purposeOf(token)) &&
-        (invalid.get(token) !== undefined || lastExpiryMs.get(purposeOf(token)) !== token.expiresAtMs) &&
-        (token.ephemeral !== true || token.redeemedBy.length === 0)
-      return expiring.filter(token => !isReplaced(token)).map(token => findingOf(token, invalid.get(token)))
-    },
+    evaluate: view =>
+      endingTokens(view, liveContexts(view.list('token')), clock.wallMs())
+        .filter(({ isDue }) => isDue)
+        .map(({ token, whyInvalid }) => findingOf(token, whyInvalid)),
   }
+}
+
+/** Omits the tokens that another of `candidates` has replaced. */
+export function endingTokens(
+  view: StateView,
+  candidates: readonly TokenContext[],
+  wallMs: number,
+): readonly EndingToken[] {
+  const tokens = candidates.filter(token => isForFutureNodes(token) && hasGroup(view, token))
+  const invalid = new Map(tokens.map(token => [token, whyTokenInvalid(view, token, wallMs)]))
+  const ending = tokens.filter(one => invalid.get(one) ?? one.expiresAtMs - wallMs <= EXPIRES_SOON.withinMs)
+  if (ending.length === 0) return []
+  const lastExpiryMs = new Map<string, number>()
+  for (const token of tokens.toSorted((a, b) => a.expiresAtMs - b.expiresAtMs))
+    if (invalid.get(token) === undefined) lastExpiryMs.set(purposeOf(token), token.expiresAtMs)
+  // Nodes that still hold an ephemeral token suggest that their Secret has not been updated.
+  const isReplaced = (token: TokenContext): boolean =>
+    lastExpiryMs.has(purposeOf(token)) &&
+    (invalid.get(token) !== undefined || lastExpiryMs.get(purposeOf(token)) !== token.expiresAtMs) &&
+    (token.ephemeral !== true || token.redeemedBy.length === 0)
+  return ending
+    .filter(token => !isReplaced(token))
+    .map(token => {
+      const whyInvalid = invalid.get(token)
+      return { token, whyInvalid, isDue: whyInvalid !== undefined || isNearItsEnd(token, wallMs) }
+    })
 }
 
 function isForFutureNodes({ ephemeral, uses, redeemedBy, createdAtMs, expiresAtMs }: TokenContext): boolean {
@@ -53,9 +74,8 @@ function hasGroup(view: StateView, token: TokenContext): boolean {
   return liveAt(view, groupAddress(group)) !== undefined
 }
 
-function expiresSoon({ createdAtMs, expiresAtMs }: TokenContext, nowMs: number): boolean {
-  const { withinMs, withinShare } = EXPIRES_SOON
-  return expiresAtMs - nowMs <= Math.min(withinMs, (expiresAtMs - createdAtMs) * withinShare)
+function isNearItsEnd({ createdAtMs, expiresAtMs }: TokenContext, nowMs: number): boolean {
+  return expiresAtMs - nowMs <= (expiresAtMs - createdAtMs) * EXPIRES_SOON.withinShare
 }
 
 /** Tokens with the same purpose can replace each other. */

@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import type { ProcessReport } from '../../../../actors/domain/report.ts'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
-import { TestCore } from '../../../core/leader/core.test.kit.ts'
+import { ADMIN, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { evidenceText } from '../../../core/contract/service-evidence.ts'
 import { createReads } from '../reads/create-reads.ts'
 import { readsOf } from '../writes/writes.test.kit.ts'
@@ -67,6 +67,7 @@ test("a service's reports decide the level of its findings", async t => {
     [{ wrapper: true, loads: 'unverified' }, 1, 'warn unverified-load'],
     [{ wrapper: true, loads: 'verified' }, 4, ''],
     [{ wrapper: true }, 4, ''],
+    [{ wrapper: true, unprobed: true }, 1, 'note undetected-hang'],
     [{ countsStopped: true }, 4, 'warn uncounted'],
     [{ countsStopped: true }, 3, ''],
     [{ withoutAdmission: 'shop/config' }, 1, 'warn no-admission'],
@@ -83,6 +84,28 @@ test("a service's reports decide the level of its findings", async t => {
     await report(fields, count)
     t.is(levels().join(), expected, `${JSON.stringify(fields)} on ${count} nodes`)
   }
+})
+
+test('a token for future nodes is named from a month before its expiry', async t => {
+  const { core } = await setup(t)
+  const startMs = core.clock.wallMs()
+  const create = (id: string, days: number, more: object) => {
+    const token = { id, group: 'shop', uses: 5, secretDigest: 'digest', idempotency: null, ...more }
+    return core.submit(ADMIN, 'create-token', { ...token, expiresAtMs: startMs + days * DAY_MS })
+  }
+  const on = (day: number) =>
+    new Assessment(core.leader.view, { wallMs: startMs + day * DAY_MS })
+      .of(core.group('shop'))
+      .flatMap(({ code, level, text }) => (code === 'expiring-token' ? `${level}: ${text}` : []))
+      .join()
+  await create('one-day', 1, {})
+  await create('pods', 50, { ephemeral: true })
+  t.is(on(19), '')
+  t.regex(on(21), /^note: the join token pods expires at [^,]+$/)
+  t.regex(on(41), /^warn: the join token pods expires at /)
+  t.regex(on(51), /^warn: the join token pods expired at /)
+  await core.submit(ADMIN, 'revoke-token', { id: 'pods' })
+  t.is(on(51), '')
 })
 
 test('one node with enough traffic turns missing counts on the others into a note', async t => {

@@ -12,6 +12,7 @@ import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { formatNames } from '../../../lib/text/format-names.ts'
 import { type GroupFilter, matchesGroup } from '../../../monitoring/notifications/alerts/group-filter.ts'
 import type { Verdict } from './group-facts.ts'
+import { judgeTokens } from './judge-tokens.ts'
 
 const WEEK_MS = 7 * 86_400_000
 const RECENT_JOBS_MAX = 20
@@ -221,6 +222,8 @@ export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
       'join tokens contain an IP address, so central cannot move',
       setting(facts, 'advertise: HOST:7601', "advertise: 'HOST:7601'"),
     ),
+
+  'expiring-label-token': ({ view, wallMs }) => judgeTokens(view, wallMs)[0],
 
   'no-retention': facts =>
     !facts.hasRetention &&

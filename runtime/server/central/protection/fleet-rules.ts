@@ -11,6 +11,7 @@ import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { formatNames } from '../../../lib/text/format-names.ts'
 import { gapsOf, hasEmptyStart, isStalled } from './forecast-rollout.ts'
 import type { GroupFacts, GroupRule, Verdict } from './group-facts.ts'
+import { judgeTokens } from './judge-tokens.ts'
 import { acceptLine, hasProcesses } from './process-rules.ts'
 import { tokenFix } from './token-fix.ts'
 
@@ -42,6 +43,8 @@ export const FLEET_RULES = {
       fix: `after: { groups: [${sibling}], soak: 30m }`,
     }
   },
+
+  'expiring-token': ({ view, wallMs, group }) => judgeTokens(view, wallMs, group.name),
 
   'old-agent': facts => {
     const { view, online, version } = facts

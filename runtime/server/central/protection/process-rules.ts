@@ -1,5 +1,6 @@
 // Judges what the online nodes report about their processes.
 
+import { worksNow } from '../../../../actors/domain/process-health.ts'
 import type { GroupCode } from '../../../core/contract/protection-codes.ts'
 import { contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
@@ -7,7 +8,14 @@ import { formatNames } from '../../../lib/text/format-names.ts'
 import { visibleText } from '../../../lib/text/printable-text.ts'
 import { optionsOfChain } from '../link-host/desired-state.ts'
 import { gapsOf, isStalled } from './forecast-rollout.ts'
-import { type Fleet, type GroupFacts, type GroupRule, quotedName, type Verdict } from './group-facts.ts'
+import {
+  type Fleet,
+  type GroupFacts,
+  type GroupRule,
+  nodesText,
+  quotedName,
+  type Verdict,
+} from './group-facts.ts'
 import { requestJudgesOf } from './policy-rules.ts'
 import { isStartedByRun, listedServices, type Service, type ServiceReport } from './evidence.ts'
 import { tokenFix } from './token-fix.ts'
@@ -113,6 +121,28 @@ export const PROCESS_RULES = {
         process,
       }
     }),
+
+  'undetected-hang': facts => {
+    // The agent polls an SDK. In a container, it belongs to the program under any name.
+    const sdks = new Map(
+      facts.online.map(({ node, known = [] }) => [node, known.filter(one => !one.wrapper && worksNow(one))]),
+    )
+    const hasSdk = ({ node, process, container }: ServiceReport): boolean =>
+      sdks.get(node)?.some(one => container !== undefined || one.process === process) === true
+    return servicesOf(facts).flatMap(({ process, reports }) => {
+      const blind = reports.filter(one => one.unprobed && !hasSdk(one))
+      if (blind.length === 0) return []
+      const name = visibleText(process)
+      const where = blind.length === reports.length ? '' : ` on ${nodesText(blind.length)}`
+      const flags = blind.every(isStartedByRun) ? '--port or --health' : '--health'
+      return {
+        level: 'note',
+        text: `nothing detects a hang of ${name}${where}. Give konor run ${flags}`,
+        fix: `${flagLine('--health PROBE', name)}. PROBE is a URL on loopback, or a command`,
+        process,
+      }
+    })
+  },
 
   'unclean-exit': facts =>
     servicesOf(facts).flatMap(({ process, reports }) => {

@@ -101,6 +101,7 @@ export function processViews(subscription: SubscriptionContext): readonly Proces
       stopping: _stopping,
       loads: _loads,
       withoutCommand: _withoutCommand,
+      unprobed: _unprobed,
       traffic: _traffic,
       lostSource: _lostSource,
       unreadLines: _unreadLines,
