@@ -110,6 +110,25 @@ test('status shows the wave to promote, and promote reports the bake that it ski
   t.regex(stderr, /promote skipped the rest of the bake of wave 1/)
 })
 
+test('promote --all delivers every wave of its revision without a bake, and no later one', async t => {
+  t.timeout(120_000)
+  const options = { waves: [1, 2, '100%'], bake: '1h' }
+  const groups = [{ name: 'web', uses: 'guarded-strict', with: options }]
+  const cluster = await CrashCluster.start(t, { groups, nodes: 3, processesPerNode: 1 })
+  await cluster.converged()
+  await change(cluster)
+  await pollUntil('it starts', async () => (await cluster.control.group('web')).candidate?.revision === 2)
+  const promote = (revision: string) =>
+    cluster.konor('rollout', 'promote', 'web', '--all', '--revision', revision)
+  t.like(await promote('1'), { code: 4 })
+  const { code, stderr } = await promote('2')
+  t.deepEqual(
+    [code, stderr.match(/promoted wave \d/g)?.join()],
+    [0, 'promoted wave 1,promoted wave 2,promoted wave 3'],
+  )
+  t.is((await cluster.control.group('web')).committed?.revision, 2)
+})
+
 test('--health rolls back a value that never passes, and one that stops passing during the bake', async t => {
   t.timeout(120_000)
   const cluster = await clusterWith(t, { bake: '1h', applyTimeout: '4s' })

@@ -7,7 +7,7 @@ import { followUpgrade, offerNamed, controlUpgrade } from '../follow-upgrade.ts'
 import { refuseDegraded, watchRetry } from '../node-responses.ts'
 import type { Session } from '../session.ts'
 import { deployments } from '../resources/deployments.ts'
-import { skippedBakeWarning } from '../output/skipped-bake.ts'
+import { promoteGroup, type PromoteOptions } from '../promote-waves.ts'
 import { watchUndo } from '../output/report-undo.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError, positiveInteger } from '../arguments.ts'
@@ -25,13 +25,14 @@ const ACTIONS: Readonly<Record<RolloutAction, string>> = {
 
 const GROUP_OR_PATH = 'group name, deployment path, or offer/NAME'
 
-interface ControlOptions {
+interface ControlOptions extends Pick<PromoteOptions, 'all'> {
   readonly dryRun?: boolean
   readonly wait?: boolean
   readonly plan?: string
   readonly to?: string
   readonly policy?: string
   readonly wave?: number
+  readonly revision?: number
   readonly ignoreRequests?: true
 }
 
@@ -113,22 +114,23 @@ function declareAction(rollout: CliCommand, action: RolloutAction, summary: stri
     .next('konor rollout status GROUP.')
     .run(async (session, group: string, options: ControlOptions) => {
       const offer = offerNamed(group)
-      if (options.ignoreRequests && (offer !== undefined || isDeployment(group)))
-        throw usageError(`--ignore-requests requires a group name, got ${group}`)
+      const { ignoreRequests, all, revision, wave } = options
+      const flag = (ignoreRequests && '--ignore-requests') ?? (all && '--all') ?? (revision && '--revision')
+      if (flag && (offer !== undefined || isDeployment(group)))
+        throw usageError(`${flag} requires a group name, got ${group}`)
+      if (all && wave !== undefined) throw usageError('--all and --wave cannot be combined')
       if (offer !== undefined) return controlUpgrade(session, offer, action, options)
       if (isDeployment(group)) return controlDeployment(session, group, action, options)
       if (options.plan !== undefined)
         throw usageError(`--plan applies only to a deployment, and ${group} is not a deployment path`)
+      if (action === 'promote') return promoteGroup(session, group, options)
       const client = session.client()
       const isRetried = action === 'retry' && options.wait === true
       const awaitNodes = isRetried ? await watchRetry(session, client, group) : undefined
-      const warning = action === 'promote' ? await skippedBakeWarning(client, group) : undefined
-      const body = options.wave === undefined ? undefined : { wave: options.wave }
       const route = `${groupRoute(group)}/rollout/${action}`
       const job = options.ignoreRequests
         ? await client.write<JobView>('POST', route, { query: { ignoreRequests: true } })
-        : await client.post<JobView>(route, body)
-      if (warning !== undefined) session.io.note(warning)
+        : await client.post<JobView>(route)
       // An abort is expected to make its job fail.
       const acceptedOutcome = action === 'abort' ? 'any-end' : 'success'
       const ended = await finishWrite(session, client, job, options, acceptedOutcome)
@@ -145,6 +147,11 @@ function declareAction(rollout: CliCommand, action: RolloutAction, summary: stri
       .option('--wave <number>', 'promote only if the rollout is at this wave', text =>
         positiveInteger('--wave', text, 'a wave number'),
       )
+      .option('--revision <number>', 'promote only if the group rolls out this revision', text =>
+        positiveInteger('--revision', text, 'a revision'),
+      )
+      .option('--all', 'promote each remaining wave once its nodes have applied the change')
+      .example('konor rollout promote payments-prod --all', 'Deliver a fix wave by wave, without bakes')
 }
 
 function declareUndo(rollout: CliCommand): void {
