@@ -1,4 +1,5 @@
-// Limits and verdicts for single routes. A route is broken if it worked before a change, and has kept failing since.
+// Limits and verdicts for single routes. A route is broken if it worked before a change, and has kept failing or
+// refusing since.
 
 import { type RequestCount, successesOf, sumOfRequests } from './request-counts.ts'
 import type { RouteKey, RouteReport } from './request-reports.ts'
@@ -29,6 +30,8 @@ export interface BrokenRoute extends RouteKey {
   readonly since: RequestCount
   /** The verdict needs the history of agents that are gone, so a deploy may be the cause. It stalls no soak. */
   readonly isAfterDeploy?: true
+  /** It refuses, but no success without the change followed, so its resource may be gone. It stops nothing. */
+  readonly isUncompared?: true
   /** Only the job's page still lists a route that has `ended`. One that is `blocking` also stalls soaks. */
   readonly state: 'open' | 'blocking' | 'ended'
 }
@@ -55,6 +58,21 @@ export function historySize(count: RequestCount): number {
 
 export function mostlyFails({ total, failed }: RequestCount): boolean {
   return failed > total - failed
+}
+
+/** Whether refusals, and not failures alone, broke the route. */
+export function isRefusedRoute({ since }: Pick<BrokenRoute, 'since'>): boolean {
+  return !mostlyFails(since)
+}
+
+/** Whether a route mostly succeeded on one node, and mostly refuses on a later revision. A scanner's never does. */
+export function hasBegunToRefuse({ before, cleared, since }: Omit<RouteReport, 'process'>): boolean {
+  const onset = since.find(
+    one => one.revision > (cleared?.revision ?? 0) && (one.refused ?? 0) > Math.max(1, successesOf(one)),
+  )
+  if (onset === undefined || (cleared?.ageMs ?? 0) > 2 * ROUTE_DAY_MS) return false
+  const earlier = sumOfRequests([before, ...since.filter(one => one.revision < onset.revision)])
+  return successesOf(earlier) > (earlier.refused ?? 0)
 }
 
 /** Returns a route's answers, without the revisions on which it mostly fails. */

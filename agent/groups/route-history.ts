@@ -20,6 +20,7 @@ import {
 import type { RouteReport } from '../../actors/domain/request-reports.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 import {
+  hasBegunToRefuse,
   maskedSegment,
   methodOf,
   mostlyFails,
@@ -97,10 +98,12 @@ export class RouteHistory {
     route.isBroken &&= route.since.length > 0
   }
 
-  /** Returns the routes that mostly fail on a revision that is not known to work, and the asked ones. */
+  /** Returns the asked routes, and those that mostly fail or newly refuse on a revision not known to work. */
   reports(isAsked: (name: string) => boolean, nowMs: number): readonly Report[] {
     return this.#all()
-      .filter(route => isAsked(route.name) || (isSuspect(route) && nowMs - route.usedMs < ROUTE_DAY_MS))
+      .filter(
+        route => isAsked(route.name) || (isSuspect(route, nowMs) && nowMs - route.usedMs < ROUTE_DAY_MS),
+      )
       .map(route => reportOf(route, nowMs))
   }
 
@@ -120,9 +123,10 @@ export class RouteHistory {
     return route.path
   }
 
-  /** A request that fails in a middleware has no template yet. It counts for the closest one that fits its path. */
-  #templateFor({ route: template, path, total, failed }: RouteCount): Route | undefined {
-    if (template !== undefined || path === undefined || failed < total) return undefined
+  /** A request that a middleware fails or refuses has no template yet. It counts for the closest one that fits. */
+  #templateFor(count: RouteCount): Route | undefined {
+    const { route: template, path } = count
+    if (template !== undefined || path === undefined || successesOf(count) > 0) return undefined
     const own = segmentsOf(path)
     const literals = ({ pattern = [] }: Route): number => pattern.filter(one => one !== '*').length
     return this.#all()
@@ -210,10 +214,12 @@ function rankOf(path: string | undefined): number {
   return path.startsWith('GET ') || path.startsWith('HEAD ') ? 0 : 2
 }
 
-function isSuspect({ since, cleared }: Route): boolean {
-  return since.some(
+function isSuspect(route: Route, nowMs: number): boolean {
+  const { since, cleared } = route
+  const fails = since.some(
     one => mostlyFails(one) && one.revision > Math.max(cleared?.revision ?? 0, provenRevision(since)),
   )
+  return fails || (since.some(one => one.refused) && hasBegunToRefuse(reportOf(route, nowMs)))
 }
 
 /** Returns the item that has the count. If every listed revision mostly fails, the newest one takes it. */

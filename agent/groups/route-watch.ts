@@ -1,7 +1,7 @@
 import { REQUEST_PROCESSES_MAX, type RouteCount, successesOf } from '../../actors/domain/request-counts.ts'
 import type { RouteKey, RouteReport } from '../../actors/domain/request-reports.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
-import { routeId, workingAnswers } from '../../actors/domain/route-counts.ts'
+import { mostlyFails, routeId, workingAnswers } from '../../actors/domain/route-counts.ts'
 import type { AskedRoute } from '../../actors/domain/request-reports.ts'
 import { ASKED_ROUTES_MAX, ROUTES_MAX } from '../../actors/domain/request-counts.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
@@ -73,11 +73,12 @@ export class RouteWatch {
       .map(({ report }) => report)
   }
 
-  /** Reports the asked routes, and then this node's own suspects. Those that once worked here come first. */
+  /** Reports the asked routes, and then this node's own suspects: the failing ones first, then the busiest. */
   answer(asked: readonly AskedRoute[]): RouteAnswer {
     const ids = new Set(asked.map(routeId))
     const reports = this.#reports(key => ids.has(routeId(key)))
-    const suspects = reports.filter(one => !ids.has(routeId(one)))
+    const fails = ({ since }: RouteReport): number => Number(since.some(mostlyFails))
+    const suspects = reports.filter(one => !ids.has(routeId(one))).sort((a, b) => fails(b) - fails(a))
     return {
       routes: [
         ...reports.filter(one => ids.has(routeId(one))).slice(0, ASKED_ROUTES_MAX),

@@ -926,7 +926,7 @@ export interface Job {
       readonly broken?: NamedNodes
       readonly drained?: NamedNodes
     }
-    /** the routes that worked before this change, and kept failing with it */
+    /** the routes that worked before this change, and kept failing or refusing with it */
     readonly brokenRoutes?: ReadonlyArray<{
       readonly process: string
       /** a template, a name that the program gave, or a method with the hash of a path */
@@ -935,11 +935,13 @@ export interface Job {
       readonly before: {
         readonly total: number
         readonly failed: number
+        readonly refused?: number
       }
       /** its answers with the change, until central found it broken */
       readonly since: {
         readonly total: number
         readonly failed: number
+        readonly refused?: number
       }
       /** it has succeeded, or the change was undone, accepted or is over a day old */
       readonly ended: boolean

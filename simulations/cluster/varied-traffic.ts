@@ -16,6 +16,8 @@ export interface Load {
   readonly workPerSecond: number
   /** The route `POST /orders` and the named work always fail. */
   readonly isRouteDown: boolean
+  /** The route `POST /orders` refuses every request that it does not fail. */
+  readonly isRouteRefused?: boolean
 }
 
 export interface LoadTarget {
@@ -56,15 +58,17 @@ export function countLoad(counter: RequestCounter, load: Load, uptimeS: number, 
   const orders = serve(load.perSecond * ORDERS_SHARE, rareFailureRate)
   const work = serve(load.workPerSecond, rareFailureRate)
   const refused = poisson(load.refusalsPerSecond, random)
+  const refusedOrders = load.isRouteRefused === true ? orders.total - orders.failed : 0
   const routes = [
     [{ route: 'GET /products' }, products],
-    [{ route: 'POST /orders' }, orders],
+    [{ route: 'POST /orders' }, { ...orders, ...(refusedOrders > 0 && { refused: refusedOrders }) }],
     [{ route: 'mail' }, work],
     [{ path: `GET /page${random.integer(UNKNOWN_PATHS)}` }, { total: refused, failed: 0, refused }],
   ] as const
   for (const [name, count] of routes) if (count.total > 0) counter.addRoute(name, count)
-  const [answered, failed] = [products.total + orders.total, products.failed + orders.failed]
-  if (answered + refused > 0) counter.add({ total: answered + refused, failed, refused })
+  const [answered, failed] = [products.total + orders.total - refusedOrders, products.failed + orders.failed]
+  const total = answered + refused + refusedOrders
+  if (total > 0) counter.add({ total, failed, refused: refused + refusedOrders })
   const medianMs = load.medianMs * warmUpFactor(uptimeS, COLD_START)
   const perSample = Math.ceil((answered - failed) / DURATION_SAMPLES_MAX)
   for (let left = answered - failed; left > 0; left -= perSample)

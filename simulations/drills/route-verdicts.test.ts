@@ -32,7 +32,12 @@ function play(script: string): string {
       const asked = central.toAsk(group)
       const answers = agents.map(one => ({ candidateMs: null, processes: [], ...one.answer(asked) }))
       central.observe('shop', { asked, answers, atMs: nowMs }, changeAt)
-      group = { ...group, brokenRoutes: central.recordsOf(group, changeAt, true) }
+      group = {
+        ...group,
+        brokenRoutes: central.recordsOf(group, changeAt, [
+          { onBrokenRoute: 'rollback', onRefusals: 'rollback' },
+        ]),
+      }
     }
     central.memory.collect(
       group,

@@ -69,7 +69,7 @@ const groupProgress = object(
 /** Where a job's change is in one group. */
 export interface GroupProgress extends Infer<typeof groupProgress> {}
 
-const routeAnswers = object({ total: integer, failed: integer })
+const routeAnswers = object({ total: integer, failed: integer }, { refused: integer })
 const brokenRoute = object({
   process: text(),
   route: text('a template, a name that the program gave, or a method with the hash of a path'),
@@ -112,7 +112,7 @@ const groupOutcome = object(
     },
     brokenRoutes: {
       ...array(brokenRoute),
-      description: 'the routes that worked before this change, and kept failing with it',
+      description: 'the routes that worked before this change, and kept failing or refusing with it',
     },
     untested: {
       ...array(text()),

@@ -33,6 +33,7 @@ export function brokenRouteAlerts(
         routeHistoryText(first),
         first.isAfterDeploy &&
           'Nodes were replaced or restarted since it last worked, so a deploy may be the cause',
+        first.isUncompared && 'No node has served it without the change since, so its resource may be gone',
         more.length > 0 &&
           `These routes are broken too: ${keysText(more.map(one => visibleText(one.route)))}`,
         ...adviceFor(view, group, first),

@@ -125,6 +125,7 @@ export async function composeLeader(
     ...linkFaults(clock),
     ...refusedTokens(clock),
     links.clones,
+    checks.requests.fixes,
     overdueRotations(
       set => headRotations(schemaReading(leader, options), set),
       clock,

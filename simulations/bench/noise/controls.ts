@@ -3,6 +3,7 @@
 import { type LoadEffect, warmUpFactor } from '../../cluster/varied-traffic.ts'
 import { afflict, type Symptom } from '../../company/symptoms.ts'
 import type { Range } from '../../drills/traffic-events.ts'
+import { ROUTE_CONTROLS } from './route-controls.ts'
 import { CHANGE, type Phase, type Script } from './scene.ts'
 import { TOKEN_CONTROLS } from './token-controls.ts'
 
@@ -33,6 +34,7 @@ function requestHarm(name: string, effect: LoadEffect, phases?: readonly Phase[]
 const BAKE: readonly Phase[] = ['bake']
 
 export const CONTROLS: readonly Control[] = [
+  ...ROUTE_CONTROLS,
   requestHarm('wrong-signing-key', ({ perSecond, refusalsPerSecond }) => ({
     perSecond: 0.1 * perSecond,
     refusalsPerSecond: refusalsPerSecond + 0.9 * perSecond,

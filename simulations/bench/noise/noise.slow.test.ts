@@ -30,6 +30,8 @@ for (const [name, phase] of [
   ['clean-exit', 'commit'],
   ['slow-after-warm-up', 'bake'],
   ['all-hosts-lost', 'bake'],
+  ['refused-route', 'bake'],
+  ['rotated-password', 'bake'],
 ] as const)
   test.serial(`harm stops the change or pages: ${name} ${phase}`, async t => {
     t.is((await runControl(named(CONTROLS, name), phase, SEED)).miss, undefined)

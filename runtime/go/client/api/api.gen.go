@@ -5095,12 +5095,13 @@ type Job struct {
 	// FinishedAt ISO 8601, UTC
 	FinishedAt *time.Time `json:"finishedAt,omitempty"`
 	Groups     []struct {
-		// BrokenRoutes the routes that worked before this change, and kept failing with it
+		// BrokenRoutes the routes that worked before this change, and kept failing or refusing with it
 		BrokenRoutes []struct {
 			// Before its answers in the day before the change
 			Before struct {
-				Failed int64 `json:"failed"`
-				Total  int64 `json:"total"`
+				Failed  int64  `json:"failed"`
+				Refused *int64 `json:"refused,omitempty"`
+				Total   int64  `json:"total"`
 			} `json:"before"`
 
 			// Ended it has succeeded, or the change was undone, accepted or is over a day old
@@ -5112,8 +5113,9 @@ type Job struct {
 
 			// Since its answers with the change, until central found it broken
 			Since struct {
-				Failed int64 `json:"failed"`
-				Total  int64 `json:"total"`
+				Failed  int64  `json:"failed"`
+				Refused *int64 `json:"refused,omitempty"`
+				Total   int64  `json:"total"`
 			} `json:"since"`
 		} `json:"brokenRoutes,omitempty"`
 		Cause *Cause `json:"cause,omitempty"`

@@ -31,6 +31,6 @@ export function BrokenRoutes({ job }: { readonly job: JobView }) {
   )
 }
 
-function failuresText({ total, failed }: Count): string {
-  return `${failed} of ${total} failed`
+function failuresText({ total, failed, refused }: Count): string {
+  return `${failed} of ${total} failed${refused ? `, ${refused} refused` : ''}`
 }

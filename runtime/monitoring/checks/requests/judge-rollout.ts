@@ -6,6 +6,7 @@ import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { judgeRequests, type RequestVerdict } from './judge-requests.ts'
 import type { RequestPoll } from './request-poll.ts'
+import { stopsChange } from './route-findings.ts'
 import { type SampledNodes, sampleNodes } from './sample-nodes.ts'
 
 type Sources = { readonly view: StateView; readonly requests: RequestPoll }
@@ -43,7 +44,7 @@ async function judgeSample(
     wave,
     earlier,
     controls,
-    routes: options.onBrokenRoute === 'rollback' ? routes.filter(one => one.revision === revision) : [],
+    routes: routes.filter(one => one.revision === revision && stopsChange(one, options)),
     isWaiting,
     bakeMs: msOf(options.bake) ?? 0,
     progressTimeoutMs: msOf(options.progressTimeout),

@@ -6,12 +6,15 @@ import type { Clock } from '../../../lib/ports/clock.ts'
 import type { RequestsAnswer, RequestsQuery } from '../../../network/links/protocol.ts'
 import type { NodeAnswer } from './judge-requests.ts'
 import type { RouteVerdict } from './judge-routes.ts'
+import { PendingFixes } from './pending-fixes.ts'
 import { PollPacer } from './poll-pacer.ts'
 import { RouteFindings } from './route-findings.ts'
 import { sampleHistory } from './sample-nodes.ts'
 
 /** How long a poll waits for its slowest node. */
 const ANSWER_TIMEOUT_MS = 3_000
+/** In a bake, one node of the wave sends its routes this often, because an agent of 0.9.0 suspects no refusals. */
+const SURVEY_EVERY_MS = 15_000
 
 /** Sends a query to a node's agent. Returns false if the node is not connected. */
 export type SendRequestsQuery = (node: string, query: RequestsQuery) => boolean
@@ -27,6 +30,7 @@ export class RequestPoll {
   send: SendRequestsQuery = () => false
   readonly pacer: PollPacer
   readonly routes = new RouteFindings()
+  readonly fixes = new PendingFixes()
   readonly #clock: Clock
   readonly #open = new Map<number, (node: string, answer: RequestsAnswer) => void>()
   #count = 0
@@ -54,7 +58,8 @@ export class RequestPoll {
     const about = revision === undefined ? { revision: 1, onlyRoutes: true as const } : { revision }
     const { memory } = this.routes
     const isDue = before !== undefined && memory.isDue(before, this.#clock.monotonicMs())
-    const sources = isDue ? sampleHistory(view, group, pools.flat()) : []
+    const surveyed = revision === undefined ? [] : this.#surveyed(group, pools[0] ?? [])
+    const sources = [...surveyed, ...(isDue ? sampleHistory(view, group, pools.flat()) : [])]
     const answers = await Promise.all(
       pools.map(nodes =>
         this.#collect(
@@ -67,6 +72,7 @@ export class RequestPoll {
     const context = groupNamed(view, group)
     if (context === undefined) return { answers, routes: [] }
     const poll = { asked, answers: answers.flat(), atMs: this.#clock.monotonicMs() }
+    if (revision !== undefined) this.fixes.observe(group, revision, poll.answers)
     const changeAt = routeChanges(view, context, this.#clock.wallMs())
     const heard = poll.answers.filter(one => typeof one !== 'string')
     if (isDue && heard.length > 0)
@@ -77,6 +83,13 @@ export class RequestPoll {
         poll.atMs,
       )
     return { answers, routes: this.routes.observe(group, poll, changeAt) }
+  }
+
+  /** Returns the node whose turn has begun since the group's last poll, if any. */
+  #surveyed(group: string, wave: readonly string[]): readonly string[] {
+    const turn = Math.floor(this.#clock.monotonicMs() / SURVEY_EVERY_MS)
+    const isNew = (this.routes.lastPoll(group)?.atMs ?? -Infinity) < turn * SURVEY_EVERY_MS
+    return isNew ? wave.filter((_, index) => index === turn % wave.length) : []
   }
 
   /** The `sources` also send the history of their routes. */

@@ -77,10 +77,9 @@ async function watchGroup(options: WatchOptions, name: string): Promise<void> {
   const group = groupNamed(leader.view, name)
   if (group === undefined) return
   const changeAt = policies.length > 0 ? routeChanges(leader.view, group, clock.wallMs()) : () => undefined
-  const isBlocking = policies.some(({ onBrokenRoute }) => onBrokenRoute === 'rollback')
   const body: BrokenRoutesBody = {
     group: name,
-    routes: requests.routes.recordsOf(group, changeAt, isBlocking),
+    routes: requests.routes.recordsOf(group, changeAt, policies),
   }
   if (!isDeepStrictEqual(body.routes, group.brokenRoutes ?? []))
     await leader.submit(() => ({ input: systemInput('broken-routes', body) }))

@@ -129,6 +129,10 @@ const KINDS: Readonly<Record<string, KindText>> = {
   'old-backup': { title: 'backup is overdue' },
   'other-versions': { title: 'agent versions differ from central', advice: 'Upgrade the agents.' },
   'overdue-rotation': { title: 'value is overdue for rotation', advice: 'Set a new value.' },
+  'pending-fix': {
+    title: 'nodes fail until a rollout reaches them',
+    advice: 'Promote the change if it is the fix. A rejection or a crash still rolls it back.',
+  },
   'broken-route': {
     title: 'a route fails since a change',
     advice: 'If the failures are intended, run konor rollout retry GROUP --ignore-requests.',

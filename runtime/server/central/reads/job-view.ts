@@ -329,8 +329,8 @@ function brokenRoutesField(view: StateView, job: string, group: string): Pick<Gr
     .map(({ process, route, before, since, state }) => ({
       process,
       route,
-      before: { total: before.total, failed: before.failed },
-      since: { total: since.total, failed: since.failed },
+      before,
+      since,
       ended: state === 'ended',
     }))
   return brokenRoutes.length === 0 ? {} : { brokenRoutes }
