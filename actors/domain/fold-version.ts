@@ -234,6 +234,8 @@ export const SINCE = {
   // Version 36.
   // An access mode with `closedSeq` makes new keys strict, and ends tokens in every cluster.
   // The freeze of a takeover can end automatically. A late node with newer values starts it again.
+  /** A group stores the verdict of each rollout when it ends. */
+  verdictsAreStored: 36,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -62,6 +62,8 @@ export type Instruction =
   | { readonly do: 'refuse'; readonly refusal: InputRefusal }
   | { readonly do: 'emit'; readonly event: string; readonly data: Readonly<Record<string, CborValue>> }
   | { readonly do: 'effect'; readonly key: string; readonly kind: EffectKind; readonly data: CborValue }
+  /** Runs a system command on the state at this moment, for a result that depends on other actors. */
+  | { readonly do: 'call'; readonly route: 'record-verdict'; readonly body: CborValue }
   | { readonly do: 'effect-done'; readonly key: string }
   /** Consumes a due timer and delivers its event to the actor. Only the kernel's own command issues this. */
   | { readonly do: 'fire'; readonly address: Address; readonly timer: string }

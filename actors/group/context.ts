@@ -8,6 +8,7 @@ import type { Departure } from '../domain/places.ts'
 import type { FlagBaseline } from '../domain/request-counts.ts'
 import type { Revision } from '../domain/revision.ts'
 import type { BusyTime } from '../domain/traffic.ts'
+import type { LaterHarm, Verdict } from '../domain/verdict.ts'
 import type { BrokenRoute } from '../domain/route-counts.ts'
 import type { LayerEdit, Layering } from '../domain/layering.ts'
 import type { SoakOnsets } from '../domain/group-order.ts'
@@ -145,6 +146,8 @@ export interface GroupContext extends StoredSettings {
   readonly superseded: Revision | null
   /** Newest first. */
   readonly revisions: readonly GroupRevision[]
+  /** At most one for each of `revisions`. Since fold version 36. */
+  readonly verdicts?: readonly Verdict[]
   readonly nodes: number
   readonly offline: number
   /**
@@ -251,6 +254,9 @@ export type GroupEvent =
   | ({ readonly type: 'RESPEC' } & GroupSpec)
   | { readonly type: 'RECORD_LAYER_EDITS'; readonly edits: readonly LayerEdit[] }
   | { readonly type: 'REKEY' }
+  | { readonly type: 'ROLLOUT_JUDGED'; readonly verdict: Verdict }
+  /** Harm appeared after the end of the revision's rollout. */
+  | { readonly type: 'HARMED'; readonly revision: Revision; readonly basis: LaterHarm }
   | { readonly type: 'ROUTES_JUDGED'; readonly routes: readonly BrokenRoute[] }
   /** A node's variant changed. An agent never accepts two bundles under one revision number. */
   | { readonly type: 'REISSUE' }

@@ -46,6 +46,7 @@ import { crashGuards, crashInstructions, crashUpdates } from './crashes.ts'
 import { havePausesChanged, pauseUpdates } from './pauses.ts'
 import { interruptsStalled, setStalled, stallInstructions } from './stalled-mitigations.ts'
 import { factUpdates } from './remembered-facts.ts'
+import { verdictUpdates } from './verdicts.ts'
 import { trackSurvivors } from './lost-waves.ts'
 import { recordStartedProcesses, recountGroupServices, trackTurnover } from './broken-services.ts'
 import { recountOnsets, recountRunning, withRunTime } from './run-time.ts'
@@ -138,7 +139,9 @@ export const groupStatechart = defineStatechart<GroupContext>()({
         { guard: 'isCrashOnFailedRevision' },
         { actions: 'notifyOfCrash' },
       ],
-      ROUTES_JUDGED: { actions: ['setBrokenRoutes', 'notifyIfRunTimeChanged'] },
+      ROUTES_JUDGED: { actions: ['setBrokenRoutes', 'markHarmedByRoutes', 'notifyIfRunTimeChanged'] },
+      ROLLOUT_JUDGED: { actions: 'storeVerdict' },
+      HARMED: { actions: 'markHarmed' },
       LOCK_WANTED: { actions: 'forwardLockWanted' },
       ROLLOUT_STALLED: { actions: 'setStalled' },
       UNWATCH: { actions: 'removeWatcher' },
@@ -414,6 +417,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     ...crashUpdates,
     ...pauseUpdates,
     ...factUpdates,
+    ...verdictUpdates,
     cancelRetry,
     setStalled,
     setSpec: (_, event: On<GroupEvent, 'RESPEC'>) => groupSpecOf(event),

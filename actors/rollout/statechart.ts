@@ -30,8 +30,8 @@ import {
 } from './mitigation.ts'
 import { policyCounts, toleratedField, withEvidenceOfNode } from './wave-evidence.ts'
 import { digestOf } from '../domain/canonical/digest.ts'
-import { legacyRefusalCode } from '../domain/legacy-reasons.ts'
-import { failureCodes, type OutcomeCode } from '../domain/process-outcome.ts'
+import { refusalCodesOf, verdictInstructions } from './verdict.ts'
+import { failureCodes } from '../domain/process-outcome.ts'
 
 /** How long a job waits for restored content to settle. An undo waits again while the awaited nodes become fewer. */
 const RESTORE_SETTLE_MS = 60_000
@@ -137,9 +137,9 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
           START: { actions: ['markStarted', 'markResumed', 'reportResumed', 'spawnPolicyRun'] },
           CONTINUE: { actions: ['markResumed', 'reportResumed'] },
           TIMED_OUT: { actions: 'setBlockers' },
-          ROLL_BACK: { target: 'undone', actions: 'setRollbackReason' },
-          UNDO: { target: 'undone', actions: ['setRollbackReason', 'stopPolicyRun'] },
-          WITHDRAW: { target: 'undone', actions: ['setRollbackReason', 'stopPolicyRun'] },
+          ROLL_BACK: { target: 'undone', actions: ['setRollbackReason', 'recordVerdict'] },
+          UNDO: { target: 'undone', actions: ['setRollbackReason', 'recordVerdict', 'stopPolicyRun'] },
+          WITHDRAW: { target: 'undone', actions: ['setRollbackReason', 'recordVerdict', 'stopPolicyRun'] },
         },
       },
       committed: {
@@ -151,10 +151,10 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
           CRASHED: { actions: 'reportUnexcusedCrash' },
           ACTIVATE: { actions: 'allowActivation' },
           TIMED_OUT: { actions: 'setBlockers' },
-          ROLL_BACK: { target: 'undone', actions: 'setRollbackReason' },
-          UNDO: { target: 'undone', actions: ['setRollbackReason', 'stopPolicyRun'] },
-          WITHDRAW: { target: 'tracked', actions: 'stopPolicyRun' },
-          FINISH: 'tracked',
+          ROLL_BACK: { target: 'undone', actions: ['setRollbackReason', 'recordVerdict'] },
+          UNDO: { target: 'undone', actions: ['setRollbackReason', 'recordVerdict', 'stopPolicyRun'] },
+          WITHDRAW: { target: 'tracked', actions: ['recordVerdict', 'stopPolicyRun'] },
+          FINISH: { target: 'tracked', actions: 'recordVerdict' },
         },
       },
       restoring: {
@@ -181,7 +181,10 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         entry: 'reportSettled',
         on: {
           SUB_CHANGED: [
-            { guard: 'changesRejectionCount', actions: ['updateNodeCounts', 'reportRejectionCount'] },
+            {
+              guard: 'changesRejectionCount',
+              actions: ['updateNodeCounts', 'reportRejectionCount', 'reportLateHarm'],
+            },
             { actions: 'updateNodeCounts' },
           ],
           RECALL: { actions: 'reportRejectionCount' },
@@ -329,6 +332,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
   },
   instructions: {
     ...silenceInstructions,
+    ...verdictInstructions,
     announceStarted: ({ group, revision, job, policy }) =>
       emit('rollout.started', { group, revision, job, policy: policy?.name ?? '' }),
     announceWave({ group, revision, cohort }, { wave, of, list, at }: On<RolloutEvent, 'OFFER'>) {
@@ -441,10 +445,6 @@ function isRejection(context: RolloutContext, reason: string): boolean {
   const codes = refusalCodesOf(context)
   if (codes.includes('host-crash')) return false
   return reason.startsWith('check-failed') || codes.some(code => code !== 'unacknowledged')
-}
-
-function refusalCodesOf({ refusals, refusalCodes }: RolloutContext): readonly OutcomeCode[] {
-  return refusalCodes ?? refusals.map(legacyRefusalCode)
 }
 
 /** Sends no facts during cohort selection, because the policy would advance without the next members. */

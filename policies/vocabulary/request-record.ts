@@ -49,6 +49,16 @@ export function judgedFields(
   }
 }
 
+/** What the judge found, if its judgement is `suspect`. Since fold version 36. */
+export interface RequestHarm {
+  /** `worse-requests` covers what the counts do not show: refusals, slow answers, stopped work and a small route. */
+  readonly basis: 'failed-requests' | 'worse-requests'
+  /** The check failed. Otherwise the harm is a suspicion. */
+  readonly isProven: boolean
+  readonly process?: string
+  readonly route?: string
+}
+
 export interface UnjudgedProcess {
   readonly process: string
   /** False if it has never counted a request. */
@@ -69,11 +79,12 @@ export interface RequestResult extends RequestWarnings {
   readonly status?: RequestStatus | undefined
   readonly memory?: RequestMemory
   readonly judgement?: Judgement
+  readonly harm?: RequestHarm
 }
 
 /** A changed verdict on a rollout that waits. */
 export interface WatchResult
-  extends Pick<RequestResult, 'finding' | 'memory' | 'judgement'>, RequestWarnings {
+  extends Pick<RequestResult, 'finding' | 'memory' | 'judgement' | 'harm'>, RequestWarnings {
   readonly isSuspect: boolean
 }
 
@@ -84,7 +95,7 @@ export interface RequestSample extends JudgedComparison {
 }
 
 export interface RequestRecord
-  extends Pick<RequestResult, 'status' | 'memory' | 'judgement'>, RequestWarnings {
+  extends Pick<RequestResult, 'status' | 'memory' | 'judgement' | 'harm'>, RequestWarnings {
   /** Oldest first. */
   readonly samples: readonly RequestSample[]
   /** The worst finding of the last check. */

@@ -884,7 +884,7 @@ export interface Job {
     readonly evidence?: {
       /** `harmed` includes a suspicion that may clear. `untested` is neither safe nor harmed */
       readonly result: "harmed" | "tested" | "untested"
-      /** why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, skipped, stopped */
+      /** why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, skipped, stopped, unrecorded */
       readonly basis: string
       readonly nodes: {
         /** the nodes that were offered the change */
@@ -1664,7 +1664,7 @@ export interface Rollout {
   readonly evidence?: {
     /** `harmed` includes a suspicion that may clear. `untested` is neither safe nor harmed */
     readonly result: "harmed" | "tested" | "untested"
-    /** why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, skipped, stopped */
+    /** why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, skipped, stopped, unrecorded */
     readonly basis: string
     readonly nodes: {
       /** the nodes that were offered the change */

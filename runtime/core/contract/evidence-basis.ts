@@ -1,3 +1,5 @@
+import type { Verdict, VerdictBasis } from '../../../actors/domain/verdict.ts'
+
 /** Each basis of a rollout's evidence, with its result and a sentence for users. */
 export const EVIDENCE_BASES = {
   'failed-requests': ['harmed', 'Requests failed with the change'],
@@ -15,7 +17,8 @@ export const EVIDENCE_BASES = {
   unwatched: ['untested', 'The rollout does not watch requests'],
   skipped: ['untested', 'The rollout did not wait for a verdict'],
   stopped: ['untested', 'The rollout ended early'],
-} as const satisfies Record<string, readonly ['harmed' | 'tested' | 'untested', string]>
+  unrecorded: ['untested', 'The rollout ended without a stored verdict'],
+} as const satisfies Record<VerdictBasis, readonly [Verdict['result'], string]>
 
 export type EvidenceBasis = keyof typeof EVIDENCE_BASES
 

@@ -105,10 +105,7 @@ class Fold {
   }
 
   *run(input: Input): Sliced<FoldResult> {
-    const handler = this.#context.commands[input.route]
-    if (handler === undefined) throw new TypeError(`no route ${input.route}`)
-    // The compiler checked the body against its handler where the input was built.
-    const result = handler(this.#draft, input as Input<never>, this.#at, this.#position)
+    const result = this.#runCommand(input)
     this.#audit = result.audit
     if ('refuse' in result) return this.#resultOf(input, { ok: false, refusal: result.refuse })
     if (result.reply !== undefined) this.#reply = { ok: true, body: result.reply }
@@ -120,6 +117,19 @@ class Fold {
       yield* this.#drain()
     }
     return this.#resultOf(input, this.#reply ?? NOT_HANDLED)
+  }
+
+  #runCommand(input: Input): ReturnType<CommandHandler<never>> {
+    const handler = this.#context.commands[input.route]
+    if (handler === undefined) throw new TypeError(`no route ${input.route}`)
+    // The compiler checked the body against its handler where the input was built.
+    return handler(this.#draft, input as Input<never>, this.#at, this.#position)
+  }
+
+  #call(from: Address, route: string, body: CborValue): void {
+    const result = this.#runCommand({ route, body, by: 'system', scopes: ['system'] })
+    if ('refuse' in result) throw new TypeError(`${route} refused a call from ${from}`)
+    this.#execute(from, result.instructions)
   }
 
   #resultOf(input: Input, reply: Reply): FoldResult {
@@ -240,6 +250,9 @@ class Fold {
           break
         case 'effect':
           this.#enqueueEffect(from, instruction.key, instruction.kind, instruction.data)
+          break
+        case 'call':
+          this.#call(from, instruction.route, instruction.body)
           break
         case 'effect-done':
           this.#draft.deleteEffect(instruction.key)

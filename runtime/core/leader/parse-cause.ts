@@ -22,6 +22,7 @@ const SENTENCES: readonly (readonly [RegExp, Cause])[] = [
     { code: 'upstream-failed' },
   ],
   [/^\S+ on \S+ crashed (?:once|\d+ times) during the soak in upstream group /, { code: 'upstream-failed' }],
+  // For reasons without a stored verdict. A new finding of the judge needs no pattern.
   [
     new RegExp(
       String.raw`^check-failed: ${PROCESS} (?:failed|refused) [\d.]+% of \d+ requests with the change`,
@@ -70,21 +71,6 @@ export function parseCause(
   const listed = WITH_REJECTIONS.exec(reason)?.[1]
   const nodes = listed === undefined ? [] : parseRejections(rejections ?? [listed])
   return nodes.length === 0 ? { code } : { code, nodes }
-}
-
-const FAILING_PROCESS = new RegExp(
-  String.raw`^(?:in an earlier wave, )?(?<process>${PROCESS}) failed [\d.]+% of \d+ requests with the change`,
-)
-const FAILING_ROUTE =
-  /^(?<route>.+) has failed \d+ times, [^,]+, since the change\. Before that, (?<process>.+) failed \d+ of \d+ /
-
-/** Returns the process and the route that a finding on failed requests names, or the reason that quotes it. */
-export function parseFailingRequests(
-  text: string,
-): { readonly process: string; readonly route?: string } | undefined {
-  const finding = text.replace(/^check-failed: /, '')
-  const { process, route } = (FAILING_ROUTE.exec(finding) ?? FAILING_PROCESS.exec(finding))?.groups ?? {}
-  return process === undefined ? undefined : { process, ...(route !== undefined && { route }) }
 }
 
 /** Parses a rollout's `NODE: REASON` entries. */

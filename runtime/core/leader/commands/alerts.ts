@@ -1,4 +1,4 @@
-import { alertAddress, CLUSTER, receiverAddress } from '../../../../actors/domain/addresses.ts'
+import { alertAddress, groupAddress, CLUSTER, receiverAddress } from '../../../../actors/domain/addresses.ts'
 import { SINCE } from '../../../../actors/domain/fold-version.ts'
 import { emit, type Instruction, spawn, send } from '../../../../actors/domain/instruction.ts'
 import type { AlertContent, Delivery } from '../../../../actors/alert/statechart.ts'
@@ -53,7 +53,17 @@ export const alertCommand: CommandHandler<AlertChange> = (view, input, _, { fold
   const raise = isOpen
     ? send(address, { type: 'RAISE', severity, summary, evidence, targets, ...dated })
     : spawn(address, { kind, subject, severity, summary, evidence, targets })
-  return { audit, reply: null, instructions: [raise, ...dropped.map(undeliveredEvent(body, foldVersion))] }
+  const undelivered = dropped.map(undeliveredEvent(body, foldVersion))
+  return { audit, reply: null, instructions: [raise, ...undelivered, ...harmOfSuspect(body, foldVersion)] }
+}
+
+/** A group's failure harms the change that it suspects, also after the alert has cleared. */
+function harmOfSuspect({ kind, evidence }: AlertContent, fold: number): readonly Instruction[] {
+  if (kind !== 'failing-group' || fold < SINCE.verdictsAreStored) return []
+  const { group, revision } = evidence
+  return typeof group === 'string' && typeof revision === 'number'
+    ? [send(groupAddress(group), { type: 'HARMED', revision, basis: 'failure-after-commit' })]
+    : []
 }
 
 export type ReceiverChange = { readonly name: string } & (

@@ -1,6 +1,7 @@
 // Every input that the state machine accepts. A command that users can send does not compile without an access rule.
 
 import { brokenRoutesCommand } from './broken-routes.ts'
+import { recordVerdictCommand } from './record-verdict.ts'
 import { requestVerdictCommand } from './request-verdict.ts'
 import { checkDeclared } from './declare-rights.ts'
 import { checkPolicyDeletion } from './owner-rights.ts'
@@ -109,6 +110,7 @@ const COMMANDS = {
   meet: { scope: 'system', apply: recordUserCommand },
   receiver: { scope: 'system', apply: receiverCommand },
   'broken-routes': { scope: 'system', apply: brokenRoutesCommand },
+  'record-verdict': { scope: 'system', apply: recordVerdictCommand },
   'request-verdict': { scope: 'system', apply: requestVerdictCommand },
   'token-refused': { scope: 'system', apply: tokenRefusedCommand },
   timer: { scope: 'system', apply: timerCommand },

@@ -38,13 +38,13 @@ export const requestVerdictCommand: CommandHandler<RequestVerdictBody> = (view, 
   const run = liveContextAt(view, address)
   const isOpen = run !== undefined && groupNamed(view, group)?.candidate?.revision === revision
   if (!isOpen || (run.requestsSeq ?? 0) !== requestsSeq) return { reply: null, instructions: [] }
-  const instruction = hasFailed
-    ? send(rolloutAddress(group, revision), {
-        type: 'UNDO',
-        reason: `check-failed: ${result.finding}`,
-        isVerdict: true,
-      })
-    : send(address, { type: 'REQUESTS_WATCHED', result })
+  const watched = send(address, { type: 'REQUESTS_WATCHED', result })
+  if (hasFailed) {
+    const reason = `check-failed: ${result.finding}`
+    const undo = send(rolloutAddress(group, revision), { type: 'UNDO', reason, isVerdict: true })
+    // The rollout's verdict needs the harm, which only a record since fold version 36 has.
+    return { reply: null, instructions: result.harm ? [watched, undo] : [undo] }
+  }
   const resume = hasPassed && awaitsRequests(view, group, revision) ? [send(address, { type: 'RESUME' })] : []
-  return { reply: null, instructions: [instruction, ...resume] }
+  return { reply: null, instructions: [watched, ...resume] }
 }

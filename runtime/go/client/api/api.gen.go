@@ -5137,7 +5137,7 @@ type Job struct {
 
 		// Evidence what the rollout shows about the change, for up to 50 groups of a job. Responses to writes omit it
 		Evidence *struct {
-			// Basis why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, skipped, stopped
+			// Basis why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, skipped, stopped, unrecorded
 			Basis string `json:"basis"`
 			Nodes struct {
 				// Reached the nodes that were offered the change
@@ -7355,7 +7355,7 @@ type Rollout struct {
 	// DeadlineAt same as `until`
 	DeadlineAt *time.Time `json:"deadlineAt,omitempty"`
 	Evidence   *struct {
-		// Basis why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, skipped, stopped
+		// Basis why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, skipped, stopped, unrecorded
 		Basis string `json:"basis"`
 		Nodes struct {
 			// Reached the nodes that were offered the change

@@ -36,6 +36,9 @@ export interface Rules {
 export interface ProcessFinding extends Finding {
   /** `pending` waits without a suspicion, and `unclear` needs a person. `unjudged` and `warned` pass. */
   readonly status?: 'pending' | 'unclear' | 'unjudged' | 'warned'
+  /** The finding is about the failure rate of a whole process. */
+  readonly isFailing?: true
+  readonly place?: { readonly process: string; readonly route?: string }
 }
 
 export interface ProcessVerdict extends ProcessFinding {
@@ -64,12 +67,16 @@ export function judgeProcess(process: ProcessEvidence, rules: Rules, known?: Pro
     ejection ??
     (rules.hasPassed ? suspicion : blockerOf(process, rules, memory, suspicion)) ??
     passOf(process, rules, warning)
-  return { ...finding, memory, ...(warning !== undefined && { warning }) }
+  return { ...finding, place: { process: process.name }, memory, ...(warning !== undefined && { warning }) }
 }
 
-function failureOf(process: ProcessEvidence, { shortest }: Rules, refusals?: Refusals): Finding | undefined {
+function failureOf(
+  process: ProcessEvidence,
+  { shortest }: Rules,
+  refusals?: Refusals,
+): ProcessFinding | undefined {
   const [window] = provenWindows(process, shortest)
-  if (window !== undefined) return { verdict: 'failed', text: ratesText(process, window) }
+  if (window !== undefined) return { verdict: 'failed', text: ratesText(process, window), isFailing: true }
   return refusals?.verdict === 'failed' ? refusals : undefined
 }
 
@@ -86,25 +93,26 @@ function ejectionFinding(
     const newest = process.recent.slice(0, MINUTE)
     if (lostPace === undefined || hasRegained(newest, lostPace) || isShared(process, MINUTE)) return undefined
     const verdict = process.slotCount < MINUTE ? ({ verdict: 'inconclusive' } as const) : unclear
-    return { ...verdict, pace: lostPace, text: `${process.name} failed requests with the change. ${lost}` }
+    const text = `${process.name} failed requests with the change. ${lost}`
+    return { ...verdict, pace: lostPace, text, isFailing: true }
   }
   // Just after a failure, no pace can be measured yet.
   const text =
     ejection.age > TEN_SECONDS
       ? `${ratesText(process, ejection.age)}. ${lost}`
       : ratesText(process, suspectWindow(process, judgedWindow(process)) ?? ejection.age)
-  const found = { pace: ejection.pace, text }
+  const found = { pace: ejection.pace, text, isFailing: true } as const
   if (Math.min(ejection.age, process.slotCount) < MINUTE) return { ...found, verdict: 'inconclusive' }
   return haveOthersKeptPace(process, ejection) ? { ...found, verdict: 'failed' } : { ...found, ...unclear }
 }
 
-function suspicionOf(process: ProcessEvidence): Finding | undefined {
+function suspicionOf(process: ProcessEvidence): ProcessFinding | undefined {
   const window = suspectWindow(process, judgedWindow(process))
   if (window === undefined) return undefined
   const rates = ratesText(process, window)
   return isShared(process, Math.min(window, process.recent.length))
     ? { verdict: 'unknown', text: `${rates}, so the cause may be shared` }
-    : { verdict: 'inconclusive', text: rates }
+    : { verdict: 'inconclusive', text: rates, isFailing: true }
 }
 
 /** Returns what keeps a bake from ending. */

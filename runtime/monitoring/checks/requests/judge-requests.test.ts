@@ -237,3 +237,17 @@ test('a reason that stops a change names the access log, if the counts come from
   t.deepEqual(nodes.map(namesLog), [true, true, false, false])
   t.regex(JSON.stringify(judge(logged(slots(30, 0, 0)))), /abort and retry/)
 })
+
+test('the judge records its basis, process and route as data', t => {
+  const failed = { basis: 'failed-requests', process: 'web' }
+  const counts = { before: { total: 90, failed: 0 }, since: { total: 14, failed: 14 } }
+  const place = { process: 'web', route: 'POST /pay' }
+  const routes = [{ ...place, ...counts, revision: 2, job: 'j2', succeededOn: 1, isPending: false }]
+  const worse = { basis: 'worse-requests', isProven: true }
+  t.deepEqual(judge(failing).harm, { ...failed, isProven: true })
+  t.deepEqual(judge(changed(slots(15, 5))).harm, { ...failed, isProven: false })
+  t.deepEqual(judge(failing, { routes }).harm, { ...failed, ...place, isProven: true })
+  t.deepEqual(judge(changed(slots(30, 0)), { routes }).harm, { ...worse, ...place })
+  t.deepEqual(judge(refusing(25), strict).harm, { ...worse, process: 'web' })
+  t.is(judge(changed(slots(30, 0))).harm, undefined)
+})

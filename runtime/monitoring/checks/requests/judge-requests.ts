@@ -18,7 +18,11 @@ import {
 } from '../../../../actors/domain/request-counts.ts'
 import type { NodeRequests } from '../../../../actors/domain/request-reports.ts'
 import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
-import type { RequestMemory, RequestResult } from '../../../../policies/vocabulary/request-record.ts'
+import type {
+  RequestHarm,
+  RequestMemory,
+  RequestResult,
+} from '../../../../policies/vocabulary/request-record.ts'
 import { type CheckResult, type Finding, worstOf } from '../evaluate-checks.ts'
 import { judgeProcess, type ProcessFinding, type ProcessVerdict } from './judge-process.ts'
 import type { RouteVerdict } from './judge-routes.ts'
@@ -85,6 +89,7 @@ export function judgeRequests(evidence: RequestEvidence): RequestVerdict {
     verdict !== 'passed' && findings.every(one => one.verdict === 'passed' || one.status === 'pending')
   const unjudged = own.flatMap(({ status, process }) => (status === 'unjudged' ? process.name : []))
   const warning = [...own, ...earlier].find(one => one.warning !== undefined)?.warning
+  const harm = verdict === 'unknown' ? undefined : harmOf(findings)
   const newest = (side: 'recent' | 'controls'): RequestCount =>
     sumOfRequests(own.flatMap(({ process }) => process[side].slice(0, 1)))
   return {
@@ -99,6 +104,22 @@ export function judgeRequests(evidence: RequestEvidence): RequestVerdict {
       findings.some(({ status }) => status === 'unclear') && { status: 'unclear' }),
     ...(warning !== undefined && { warning }),
     ...symptoms.warnings,
+    ...(harm && { harm }),
+  }
+}
+
+/** Names the place of the worst finding. A route is more exact than its process. */
+function harmOf(findings: readonly ProcessFinding[]): RequestHarm | undefined {
+  const proven = findings.filter(({ verdict }) => verdict === 'failed')
+  const found = [...proven, ...findings.filter(one => one.verdict === 'inconclusive' && !one.status)]
+  if (found.length === 0) return undefined
+  const failing = found.find(({ isFailing }) => isFailing)
+  const { place } = failing ?? found[0] ?? {}
+  const route = found.find(one => one.place?.route !== undefined && one.place.process === place?.process)
+  return {
+    basis: failing ? 'failed-requests' : 'worse-requests',
+    isProven: proven.length > 0,
+    ...(route?.place ?? place),
   }
 }
 
@@ -126,8 +147,9 @@ function judgePool(
       memory?.[pool].find(one => one.process === name),
     )
     const stops = found.verdict === 'failed' || found.status === 'unclear'
+    const { status: _status, warning: _warning, ...suspicion } = found
     return stops && !mayStop(controls)
-      ? { process, verdict: 'inconclusive', text: found.text, memory: found.memory }
+      ? { process, ...suspicion, verdict: 'inconclusive' }
       : { process, ...found, text: found.text + logNote(name, found, changed) }
   })
 }
@@ -146,9 +168,10 @@ function mayStop(controls: readonly NodeAnswer[]): boolean {
   return !controls.includes('silent') || withoutCandidate(controls).length > 0
 }
 
-function routeFinding(route: RouteVerdict, hasControls: boolean): Finding {
+function routeFinding(route: RouteVerdict, hasControls: boolean): ProcessFinding {
   const text = `${brokenRouteText(route, 'the change')}. ${routeHistoryText(route)}`
-  return { verdict: route.isPending || !hasControls ? 'inconclusive' : 'failed', text }
+  const place = { process: route.process, route: route.route }
+  return { verdict: route.isPending || !hasControls ? 'inconclusive' : 'failed', text, place }
 }
 
 /** One silent poll must not clear what is known about a process. */

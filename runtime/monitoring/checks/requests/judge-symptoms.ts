@@ -4,7 +4,7 @@ import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
 import type { RequestComparison } from '../../../../actors/domain/request-counts.ts'
 import type { NodeRequests } from '../../../../actors/domain/request-reports.ts'
 import { type RequestWarnings, warningsIn } from '../../../../policies/vocabulary/request-record.ts'
-import type { Finding } from '../evaluate-checks.ts'
+import type { ProcessFinding } from './judge-process.ts'
 import { latestMedians, slownessOf } from './slow-answers.ts'
 import { stoppedWorkOf } from './stopped-work.ts'
 import type { Symptom } from './symptom.ts'
@@ -19,7 +19,7 @@ export interface SymptomOptions {
 type Pools = Readonly<Record<'wave' | 'earlier' | 'unchanged', readonly NodeRequests[]>>
 
 interface SymptomVerdict {
-  readonly findings: readonly Finding[]
+  readonly findings: readonly ProcessFinding[]
   readonly warnings: RequestWarnings
   readonly latest: Pick<RequestComparison, 'medianMs'>
 }
@@ -35,7 +35,7 @@ export function judgeSymptoms({ wave, earlier, unchanged }: Pools, options: Symp
       .sort()
       .flatMap(name => {
         const symptom = slownessOf(name, changed, unchanged, warmUpMs)
-        return symptom ? { ...symptom, name } : []
+        return symptom ? { ...symptom, process: name } : []
       })
   const asEarlier = (one: Symptom): Symptom => ({ ...one, text: `in an earlier wave, ${one.text}` })
   const ofWave = slowIn(wave)
@@ -51,20 +51,18 @@ export function judgeSymptoms({ wave, earlier, unchanged }: Pools, options: Symp
     findings: [...slow.findings, ...stopped.findings],
     warnings: warningsIn({ slowWarning: slow.warning, workWarning: stopped.warning }),
     // A busier process would hide the slow one.
-    latest: latestMedians(wave, unchanged, ofWave[0]?.name),
+    latest: latestMedians(wave, unchanged, ofWave[0]?.process),
   }
 }
 
 function outcomeOf(symptoms: readonly Symptom[], option: SymptomOptions['onSlow']) {
   const stops = (one: Symptom): boolean => option === 'rollback' && one.mayStop
   return {
-    findings: symptoms
-      .filter(stops)
-      .map(({ text, isProven, isEasing }): Finding =>
-        isEasing
-          ? { verdict: 'inconclusive', text: `${text}. It is improving, so the bake continues` }
-          : { verdict: isProven ? 'failed' : 'inconclusive', text },
-      ),
+    findings: symptoms.filter(stops).map(({ text, isProven, isEasing, process }): ProcessFinding => ({
+      verdict: isProven && !isEasing ? 'failed' : 'inconclusive',
+      text: isEasing ? `${text}. It is improving, so the bake continues` : text,
+      ...(process !== undefined && { place: { process } }),
+    })),
     warning: symptoms.find(one => one.isProven && !stops(one))?.text,
   }
 }

@@ -64,7 +64,7 @@ function judgeWork(
   const others = controls.length > 0 ? controls : further
   const isLasting = idle >= LASTING
   const stopped = `${visibleText(process)} has stopped its work ${visibleText(name)} with the change: it counted ${before} in the three minutes before, and none for ${idle * (WORK_SLOT_MS / 1_000)} s`
-  if (others.length === 0) return { text: stopped, isProven: isLasting, mayStop: false }
+  if (others.length === 0) return { text: stopped, process, isProven: isLasting, mayStop: false }
   // A batch that ends during a restart is older than this window.
   const window = Math.min(idle, Math.max(MINUTE, idle - MINUTE))
   const since = total(others, 0, window)
@@ -78,7 +78,7 @@ function judgeWork(
     isRecent &&
     controls.length > 0 &&
     hadSteadyShares([...own.map(one => one.counts), ...controls].map(one => periodsOf(one, age)))
-  return { text, isProven, mayStop }
+  return { text, process, isProven, mayStop }
 }
 
 /** Returns the work in each period before the slot `age`, back to the first count. It covers at least three minutes. */

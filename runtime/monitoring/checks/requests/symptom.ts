@@ -6,6 +6,7 @@ export const SYMPTOM_LASTS_MS = REQUEST_SLOTS_MAX * REQUEST_SLOT_MS
 /** What a change may have done to a process, without failing any request. */
 export interface Symptom {
   readonly text: string
+  readonly process?: string
   /** It has lasted long enough. Otherwise it is a suspicion. */
   readonly isProven: boolean
   /** It is getting better, so the bake continues even if it is proven. */

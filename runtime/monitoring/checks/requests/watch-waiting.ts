@@ -76,6 +76,7 @@ async function judge({ leader, requests }: WatchOptions, run: PolicyContext): Pr
     memory,
     judgement: judgementOf(verdict, rest.status),
     ...warningsIn(rest),
+    ...(rest.harm && { harm: rest.harm }),
   }
   const body: RequestVerdictBody = {
     group,

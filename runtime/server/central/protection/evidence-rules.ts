@@ -6,6 +6,7 @@ import type { GroupCode } from '../../../core/contract/protection-codes.ts'
 import type { Loads } from '../../../core/contract/service-evidence.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { visibleText } from '../../../lib/text/printable-text.ts'
+import type { ServiceReport } from '../../../core/leader/service-reports.ts'
 import {
   coverageOf,
   hadEnoughTraffic,
@@ -13,7 +14,6 @@ import {
   listedServices,
   peakOf,
   type Service,
-  type ServiceReport,
   steadyRateOf,
 } from './evidence.ts'
 import { bakedPools } from './forecast-rollout.ts'

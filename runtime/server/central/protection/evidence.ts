@@ -1,6 +1,6 @@
 // Derives from the nodes' reports what a rollout can observe of each service: how it loads a change, and its traffic.
 
-import { isKubeSync, type ProcessReport } from '../../../../actors/domain/report.ts'
+import type { ProcessReport } from '../../../../actors/domain/report.ts'
 import { REQUEST_SLOT_MS, REQUEST_SLOTS_MAX } from '../../../../actors/domain/request-counts.ts'
 import { isEnoughToJudge, NO_TRAFFIC, TRAFFIC_MEMORY_MS } from '../../../../actors/domain/traffic.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
@@ -10,13 +10,11 @@ import {
   type CoverageState,
   type RequestCoverage,
 } from '../../../core/contract/request-coverage.ts'
-import { LOADS, type Loads, type ServiceEvidence } from '../../../core/contract/service-evidence.ts'
+import { LOADS, type ServiceEvidence } from '../../../core/contract/service-evidence.ts'
+import { type ServiceReport, serviceReportsOf } from '../../../core/leader/service-reports.ts'
 
 const ROWS_MAX = 64
 const WINDOWS_PER_HOUR = 3_600_000 / (REQUEST_SLOTS_MAX * REQUEST_SLOT_MS)
-
-/** One process name on one node. */
-export type ServiceReport = Omit<ProcessReport, 'loads'> & { readonly node: string; readonly loads: Loads }
 
 /** One process name. `reports` has one report for each node. */
 export interface Service extends ServiceEvidence {
@@ -26,7 +24,7 @@ export interface Service extends ServiceEvidence {
 
 /** Returns the process names that run on these nodes, sorted. */
 export function surveyServices(online: readonly SubscriptionContext[]): readonly Service[] {
-  return [...Map.groupBy(online.flatMap(reportsOf), ({ process }) => process)]
+  return [...Map.groupBy(online.flatMap(serviceReportsOf), ({ process }) => process)]
     .sort(([one], [other]) => (one < other ? -1 : 1))
     .map(([process, reports]) => ({
       process,
@@ -38,28 +36,6 @@ export function surveyServices(online: readonly SubscriptionContext[]): readonly
       nodes: new Set(reports.map(({ node }) => node)),
       reports,
     }))
-}
-
-function reportsOf({ node, known = [] }: SubscriptionContext): readonly ServiceReport[] {
-  const running = Map.groupBy(
-    known.filter(({ state }) => state !== 'gone'),
-    ({ process }) => process,
-  )
-  return [...running.values()].flatMap(instances => {
-    const all = instances.map(one => ({ ...one, node, loads: loadsOf(one) }))
-    // `konor run` may only supervise a program that reads the group with its SDK.
-    const hasSdk = all.some(({ loads }) => loads === 'sdk')
-    return all
-      .filter(({ loads }) => !hasSdk || loads !== 'never')
-      .sort((one, other) => LOADS.indexOf(one.loads) - LOADS.indexOf(other.loads))
-      .slice(0, 1)
-  })
-}
-
-function loadsOf(report: ProcessReport): Loads {
-  if (report.loads !== undefined) return report.loads
-  if (report.restartsOnChange || isKubeSync(report)) return 'restart'
-  return report.wrapper ? 'unknown' : 'sdk'
 }
 
 /** Only such a service can have `--port`. Its report does not show whether it has. */

@@ -17,7 +17,8 @@ import {
   type Verdict,
 } from './group-facts.ts'
 import { requestJudgesOf } from './policy-rules.ts'
-import { isStartedByRun, listedServices, type Service, type ServiceReport } from './evidence.ts'
+import type { ServiceReport } from '../../../core/leader/service-reports.ts'
+import { isStartedByRun, listedServices, type Service } from './evidence.ts'
 import { tokenFix } from './token-fix.ts'
 
 const NAMES_MAX = 3

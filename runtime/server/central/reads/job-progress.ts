@@ -73,7 +73,9 @@ function addEvidence({ view, reader }: ProgressSources, job: JobView): JobView {
     const { group, undone, revision, progress } = one
     const restored =
       progress?.phase === 'rolling-back'
-        ? groupNamed(view, group)?.revisions.find(({ job: id, kind }) => id === job.id && kind !== 'restore')
+        ? groupNamed(view, group)?.revisions.find(
+            ({ job: id, kind }) => id === job.id && (kind === 'apply' || kind === 'retry'),
+          )
         : undefined
     const own = undone ?? restored?.revision ?? revision ?? 0
     const evidence = evidenceOf(view, group, own)

@@ -11,6 +11,7 @@ import { type Blob, type Journal, RECORD_ID_CHARS_MAX } from '../../../journal/j
 import { MemoryDisk, MemoryJournal } from '../../../journal/memory-journal.ts'
 import { createStatechartRegistry } from '../../../core/kernel/machine.ts'
 import { timerDueCommand } from '../../../core/kernel/fold.ts'
+import { recordVerdictCommand } from '../../../core/leader/commands/record-verdict.ts'
 import { Kernel } from '../../../core/kernel/kernel.ts'
 import { encodeInputs, encodeOutputs } from '../../../core/kernel/record-codec.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
@@ -50,6 +51,7 @@ export class TestLeader implements Leader {
   readonly #kernel = new Kernel(createStatechartRegistry(REGISTRY.statecharts), {
     do: doCommand,
     timer: timerDueCommand,
+    'record-verdict': recordVerdictCommand,
   })
   readonly #listeners = new Set<(folded: FoldedRecord) => void>()
   #turn: Promise<unknown> = Promise.resolve()

@@ -7,7 +7,6 @@ import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { REGISTRY } from '../../../modules.ts'
 import { groupCase } from '../../api/overview/group-cases.ts'
 import { redactGroup } from '../../api/redact.ts'
-import { brokenRouteText, routeHistoryText } from '../../../monitoring/checks/requests/route-text.ts'
 import { createReads } from './create-reads.ts'
 
 const finding = 'app failed 100% of 50 requests with the change, against 0% on nodes without it'
@@ -26,9 +25,11 @@ async function start(
   const { leader, journal } = core
   t.teardown(() => core.stop())
   const judge = (found: string, fields: Partial<RequestResult>): void => {
+    const harm = { basis: 'failed-requests', isProven: found === 'failed', process: 'app' }
     const judged = judgedFields(found, { latest: counted(0, 0).latest, ...fields })
+    const base = { finding, isUnjudged: false, ...(judged.judgement === 'suspect' && { harm }) }
     core.verdict = found
-    core.checkFields = { findings: [finding], requests: { finding, isUnjudged: false, ...fields, ...judged } }
+    core.checkFields = { findings: [finding], requests: { ...base, ...fields, ...judged } }
   }
   judge(verdict, requests)
   await fleet.load(await fleet.write())
@@ -173,12 +174,56 @@ for (const [gap, result, note] of [
     t.regex(reads.job(job).note ?? '', note)
   })
 
-test('a service that may not have loaded the change is untested, although requests pass', async t => {
-  const { fleet, ofJob } = await start(t, 'passed', counted(50, 0), 'guarded', 1)
-  t.is(await fleet.finish(), 'committed')
-  t.is(ofJob()?.result, 'tested')
-  await fleet.report('old-1', fleet.revision, { wrapper: true, loads: 'never' })
+test('a service that did not load the change stays untested after it has crashed', async t => {
+  const { fleet, reads, ofJob } = await start(t, 'passed', counted(50, 0), 'guarded', 1)
+  const { job, revision } = fleet.rollout
+  await fleet.wait(60_000)
+  await fleet.report('old-1', revision, { wrapper: true, loads: 'never' })
+  await fleet.wait(10_000)
+  t.is(fleet.outcome, 'committed')
+  await fleet.report('old-1', revision, { wrapper: true, loads: 'never', state: 'gone' })
   t.like(ofJob(), { result: 'untested', basis: 'unloaded' })
+  t.regex(
+    reads.job(job).note ?? '',
+    /untested: app in fleet, because it loads a change only at its next start/,
+  )
+})
+
+for (const how of ['an undo', 'a rollback', 'an abort'])
+  test(`${how} during a harmed bake keeps the harm`, async t => {
+    const { fleet, ofJob } = await start(t, 'inconclusive', counted(50, 50))
+    if (how === 'an undo') await fleet.core.undo(fleet.rollout.job)
+    else await (how === 'a rollback' ? fleet.core.rollback('fleet') : fleet.control('abort'))
+    const harmed = {
+      basis: 'failed-requests',
+      nodes: { reached: 1 },
+      requests: { worst: { process: 'app' } },
+    }
+    for (let step = 0; step < 2; step++) {
+      await fleet.wait(1_000)
+      t.like(ofJob(), harmed)
+      await fleet.load(...fleet.online)
+    }
+    t.not(fleet.outcome, 'pending')
+  })
+
+test('a broken route and a late rejection harm a tested change for good', async t => {
+  for (const basis of ['failure-after-commit', 'rejections']) {
+    const { fleet, ofJob } = await start(t, 'passed', counted(50, 0), 'guarded', 1)
+    t.is(await fleet.finish(), 'committed')
+    const { core, revision, rollout } = fleet
+    const counts = { before: { total: 90, failed: 0 }, since: { total: 14, failed: 14 } }
+    const route = { process: 'app', route: 'GET /', revision, job: rollout.job, succeededOn: 1, ...counts }
+    if (basis === 'rejections') await core.rejected('fleet', revision, 'old-1')
+    else
+      await core.submit(SYSTEM, 'broken-routes', {
+        group: 'fleet',
+        routes: [{ ...route, state: 'blocking' }],
+      })
+    await core.submit(SYSTEM, 'broken-routes', { group: 'fleet', routes: [] })
+    await fleet.report('old-1', revision, {})
+    t.like(ofJob(), { result: 'harmed', basis })
+  }
 })
 
 test('a failure after the commit harms only the change that it suspects', async t => {
@@ -196,25 +241,23 @@ test('a failure after the commit harms only the change that it suspects', async 
       evidence: { group: 'fleet', onset: revision, symptom: 'app crashes', crashIntervalMs: 0, ...suspect },
       targets: [],
     })
+    const clear = { change: 'clear', kind: 'failing-group', subject: 'group/fleet', reason: '' } as const
+    await fleet.core.submit(SYSTEM, 'alert', { ...clear, targets: [] })
     t.is(ofJob()?.basis, isSuspected ? 'failure-after-commit' : 'passed-requests')
   }
 })
 
-test('failed requests name their process and route', async t => {
-  const route = {
-    process: 'app',
-    route: 'POST /pay',
-    before: { total: 90, failed: 0 },
-    since: { total: 14, failed: 14 },
-  }
-  const ofRoute = `${brokenRouteText(route, 'the change')}. ${routeHistoryText(route as never)}`
-  for (const [text, worst] of [
-    [`in an earlier wave, ${finding}`, { process: 'app' }],
-    [ofRoute, { process: 'app', route: 'POST /pay' }],
-  ] as const) {
-    const { ofJob } = await start(t, 'inconclusive', { ...counted(50, 50), finding: text })
-    t.deepEqual(ofJob()?.requests?.worst, worst)
-  }
+test('the place and the cause come from the data of the judge, whatever its sentence', async t => {
+  const worst = { process: 'app', route: 'POST /pay' }
+  const harm = { basis: 'failed-requests', isProven: true, ...worst } as const
+  const { fleet, judge, reads, ofJob } = await start(t, 'inconclusive', counted(50, 50))
+  const { job } = fleet.rollout
+  judge('failed', { ...counted(50, 50), harm })
+  fleet.core.checkFields = { ...fleet.core.checkFields, findings: ['another sentence'] }
+  await fleet.wait(5_000)
+  await fleet.load(...fleet.online)
+  t.deepEqual(ofJob()?.requests?.worst, worst)
+  t.like(reads.job(job).groups[0], { reason: 'check-failed: another sentence', cause: { check: 'requests' } })
 })
 
 test('a rollback keeps its item, and its reason needs access to the revision', async t => {

@@ -1,7 +1,12 @@
 import { SILENCE_TIMER, stallingNodes } from '../../../../actors/rollout/silence.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
-import { policyAddress, policyRunAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
+import {
+  groupAddress,
+  policyAddress,
+  policyRunAddress,
+  rolloutAddress,
+} from '../../../../actors/domain/addresses.ts'
 import type { Cohort } from '../../../../actors/domain/cohort.ts'
 import { appliedOf, type Counts, NO_COUNTS } from '../../../../actors/domain/counts.ts'
 import { customStatechartName } from '../../../../policies/kit/policy-statechart.ts'
@@ -15,6 +20,8 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { frozenGroup, explainRolloutWait } from './explain-rollout-wait.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { requestFindingField } from './request-evidence.ts'
+import { storedVerdict } from '../../../../actors/group/verdicts.ts'
+import { hasHarmedRequests } from '../../../core/contract/evidence-basis.ts'
 import { evidenceOf } from './rollout-evidence.ts'
 import { waveSizes } from './wave-sizes.ts'
 import { rolloutStepFields } from './step-fields.ts'
@@ -95,7 +102,7 @@ export function rolloutView(
       programs: rollout.programs?.known ?? 0,
     },
     ...(rollout.reason === null ? {} : { reason: rollout.reason }),
-    ...causeField(parseCause(rollout.reason, rollout.refusals)),
+    ...causeField(revisionCause(view, rollout.group, rollout.revision, rollout.reason)),
     ...(rollout.cohort === undefined ? {} : { wave: waveView(view, rollout, rollout.cohort) }),
     ...(waiting === undefined ? {} : { waitsFor: waiting.text }),
     ...(running && requestFindingField(contextOf(running))),
@@ -142,7 +149,10 @@ export function revisionCause(
   revision: number | null | undefined,
   reason: string | null | undefined,
 ): Cause | undefined {
-  return parseCause(reason, contextAt(view, rolloutAddress(group, revision ?? 0))?.refusals)
+  const cause = parseCause(reason, contextAt(view, rolloutAddress(group, revision ?? 0))?.refusals)
+  if (cause?.code !== 'check-failed') return cause
+  const verdict = storedVerdict(contextAt(view, groupAddress(group)), revision ?? null)
+  return hasHarmedRequests(verdict) ? { code: 'check-failed', check: 'requests' } : cause
 }
 
 /** Reports an incomplete policy check, if the currently declared statechart is the one that this rollout runs. */
