@@ -73,7 +73,7 @@ export interface AgentOptions {
   readonly runner?: LinkedRunner
   /** Platform facts in addition to the detected ones. */
   readonly platform?: Readonly<Record<string, string>>
-  /** The agent serves one program and ends with it. An end without `container.stopRequested` counts as a crash. */
+  /** The agent serves one program and ends with it. An end without `container.endsCleanly` counts as a crash. */
   readonly isContainer?: boolean
   /** Returns the name under which a process registers. Defaults to the name that it sends. */
   readonly processNameOf?: (name: string) => string
@@ -98,7 +98,7 @@ export interface RunningAgent {
     Pick<GroupHost, 'groups' | 'report' | 'programs' | 'lacksFirstRevision' | 'listedProcesses'>
   readonly link: CentralLinkStatus
   /** Set with `isContainer`. */
-  readonly container: Pick<Container, 'stopRequested' | 'failed'> | undefined
+  readonly container: Pick<Container, 'endsCleanly' | 'failed'> | undefined
   /** Central has rejected the node's identity, so no change reaches the node until it joins again. */
   readonly isUnknownToCentral: boolean
   /** The last connection attempt at each of central's addresses has failed. */

@@ -14,6 +14,8 @@ const LAST_REPORT_MS_MAX = 2_000
 const DISCONNECT_MS_MAX = 500
 const POLL_MS = 20
 
+export type CleanEnd = 'stopped' | 'exited'
+
 interface ContainerOptions {
   /** Differs for each start. */
   readonly id: string
@@ -28,6 +30,7 @@ interface ContainerOptions {
 export class Container {
   readonly #options: ContainerOptions
   #isStopping = false
+  #hasExited = false
   #recorded: Promise<void> | undefined
   #failure: string | undefined
 
@@ -36,15 +39,16 @@ export class Container {
   }
 
   /**
-   * Call when a stop is requested, or the program has exited with code 0. A kill is then no crash. The stop of a
-   * program that has just crashed or is unhealthy remains one.
+   * Call when a stop is requested, or the program has exited with code 0. A kill is then no crash. The stop
+   * of a program that has just crashed or is unhealthy remains one. Only the first call counts.
    */
-  stopRequested(): void {
+  endsCleanly(how: CleanEnd): void {
     const { groups } = this.#options
     const isFailing = (group: string): boolean =>
       groups.hasLostConnection(group) || groups.programs(group).some(hasFault)
     if (this.#isStopping || groups.groups().some(isFailing)) return
     this.#isStopping = true
+    this.#hasExited = how === 'exited'
     this.#recorded = groups.recordCleanStop()
     this.#reportNow()
   }
@@ -60,6 +64,7 @@ export class Container {
       ...one,
       container: this.#options.id,
       ...(this.#isStopping && { stopping: true as const }),
+      ...(this.#hasExited && { exited: true as const }),
     }))
     return programs === undefined ? report : { ...report, programs }
   }

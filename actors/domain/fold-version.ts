@@ -236,6 +236,8 @@ export const SINCE = {
   // The freeze of a takeover can end automatically. A late node with newer values starts it again.
   /** A group stores the verdict of each rollout when it ends. */
   verdictsAreStored: 36,
+  /** A group records how its pods and containers ended. A subscription counts the short runs of a service. */
+  endsAreRecorded: 36,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

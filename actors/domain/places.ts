@@ -30,6 +30,8 @@ export interface Place {
   /** While the place is open: whether they stopped before or after their bake. `rollout resume` clears it. */
   readonly exit?: 'early' | 'late'
   readonly refills: readonly RefillKind[]
+  /** The node that had the place before. It may be a `retiredName`. Since fold version 36. */
+  readonly predecessor?: string
   /** While a successor is `joining`: when it took the place, whether during a pause or freeze, and the place before. */
   readonly taken?: { readonly seq: number; readonly isHeld: boolean; readonly from: Place }
 }

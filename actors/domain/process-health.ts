@@ -3,6 +3,7 @@
  * and not in a crash loop. A node is in trouble if one of its processes rejected the values, or does not work.
  */
 import type { FaultCause } from './node-condition.ts'
+import { SHORT_RUN_MAX_MS } from './node-end.ts'
 import type { ProcessReport } from './report.ts'
 
 /** This many crashes form a loop. Two deploys that kill a process do not. */
@@ -16,6 +17,14 @@ export const START_MAX_MS = 5 * 60_000
 /** Returns how long a process must stay up to end a loop whose crashes were at most `gapMs` apart. */
 export function loopEndMs(gapMs: number): number {
   return Math.min(LOOP_GAP_MAX_MS, Math.max(LOOP_END_MIN_MS, 2.5 * gapMs))
+}
+
+/**
+ * Returns how long a process must stay up to end the page for a loop whose runs took at most `runMs`. The backoff
+ * between two runs proves nothing. After quick crashes, the page therefore ends within two minutes.
+ */
+export function recoveryMs(runMs: number): number {
+  return runMs <= SHORT_RUN_MAX_MS ? Math.min(loopEndMs(runMs), 1.5 * SHORT_RUN_MAX_MS) : loopEndMs(runMs)
 }
 
 /** Returns the worst fault of an instance. */

@@ -137,6 +137,8 @@ const processReportShape = wire.struct({
   container: wire.optional(wire.shortText),
   /** With `container`: a stop was requested while the process had no fault. Its end is then no crash. */
   stopping: wire.flag,
+  /** With `stopping`: no stop was requested, and the program exited with code 0. */
+  exited: wire.flag,
   /** Set by `konor run` for a service. */
   loads: wire.optional(wire.oneOf(...LOAD_MODES)),
   /** `konor run` does not start the program. */

@@ -11,6 +11,8 @@ import type { BusyTime } from '../domain/traffic.ts'
 import type { LaterHarm, Verdict } from '../domain/verdict.ts'
 import type { BrokenRoute } from '../domain/route-counts.ts'
 import type { LayerEdit, Layering } from '../domain/layering.ts'
+import type { NodeEnd } from '../domain/node-end.ts'
+import type { Vacancies } from './vacancies.ts'
 import type { SoakOnsets } from '../domain/group-order.ts'
 import { SETTING_NAMES, type SettingName, type StoredSettings } from './settings.ts'
 
@@ -190,6 +192,8 @@ export interface GroupContext extends StoredSettings {
   readonly busyTimes?: readonly BusyTime[]
   /** Since fold version 36. */
   readonly refusedToken?: RefusedToken
+  /** For alerts. The fold decides nothing by them. Newest first. */
+  readonly vacancies?: readonly Vacancies[] | undefined
   /** Newest first. Since fold version 30. */
   readonly brokenRoutes?: readonly BrokenRoute[]
   /** A user declared that the failed requests of the changes up to this revision are intended. */
@@ -257,6 +261,11 @@ export type GroupEvent =
   | { readonly type: 'ROLLOUT_JUDGED'; readonly verdict: Verdict }
   /** Harm appeared after the end of the revision's rollout. */
   | { readonly type: 'HARMED'; readonly revision: Revision; readonly basis: LaterHarm }
+  /** The main service of a pod or container has begun to work, or that node has ended. */
+  | { readonly type: 'NODE_WORKS'; readonly process: string }
+  | { readonly type: 'NODE_ENDED'; readonly end: NodeEnd }
+  | { readonly type: 'VACANCIES_SETTLED'; readonly process: string }
+  | { readonly type: 'FORGET_VACANCIES' }
   | { readonly type: 'ROUTES_JUDGED'; readonly routes: readonly BrokenRoute[] }
   /** A node's variant changed. An agent never accepts two bundles under one revision number. */
   | { readonly type: 'REISSUE' }

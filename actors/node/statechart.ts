@@ -61,7 +61,12 @@ type NodeEvent =
     }
   | { readonly type: 'REPORT'; readonly report: NodeReport }
   | { readonly type: 'GROUP_PHASE'; readonly group: string; readonly phase: string }
-  | { readonly type: 'LIVENESS'; readonly to: LivenessState; readonly unlinkedSeq?: number }
+  | {
+      readonly type: 'LIVENESS'
+      readonly to: LivenessState
+      readonly unlinkedSeq?: number
+      readonly isUnseen?: true
+    }
   | { readonly type: 'LINK_CHANGED'; readonly fault: LinkFault | null }
   | { readonly type: 'DRAIN' }
   | { readonly type: 'UNDRAIN' }
@@ -223,8 +228,14 @@ export const nodeStatechart = defineStatechart<NodeContext>()({
   },
   instructions: {
     announceJoined: context => emit('node.joined', { node: context.name, groups: groupsOf(context) }),
-    forwardReport: ({ name }, { report }: On<NodeEvent, 'REPORT'>) =>
-      report.groups.map(one => send(subscriptionAddress(one.group, name), { type: 'REPORT', report: one })),
+    forwardReport: ({ name, ephemeral }, { report }: On<NodeEvent, 'REPORT'>) =>
+      report.groups.map(one =>
+        send(subscriptionAddress(one.group, name), {
+          type: 'REPORT',
+          report: one,
+          ...(ephemeral && { isEphemeral: ephemeral }),
+        }),
+      ),
     spawnSubscription: ({ name }, { group, selected }: On<NodeEvent, 'JOIN_GROUP'>) => [
       spawn(subscriptionAddress(group, name), {
         group,
@@ -240,11 +251,12 @@ export const nodeStatechart = defineStatechart<NodeContext>()({
     announceAlive: ({ name }) => emit('node.liveness', { node: name, liveness: 'alive' }),
     announceLink: ({ name }, { fault }: On<NodeEvent, 'LINK_CHANGED'>) =>
       emit('node.link', { node: name, fault }),
-    reportOffline: (context, { to: now, unlinkedSeq }: Liveness) =>
+    reportOffline: (context, { to: now, unlinkedSeq, isUnseen }: Liveness) =>
       sendToSubscriptions(context, {
         type: 'LIVENESS',
         offline: true,
         departure: { isGraceful: now === 'left', ...(unlinkedSeq !== undefined && { unlinkedSeq }) },
+        ...(isUnseen && { isUnseen }),
       }),
     reportOnline: context => sendToSubscriptions(context, { type: 'LIVENESS', offline: false }),
     drainSubscriptions: context => [

@@ -49,9 +49,11 @@ export function withoutNamesake(
   if (!isFirstJoin(before, after)) return context
   const without = (names: Cohort['members']): Cohort['members'] =>
     names !== null && includesSorted(names, node) ? names.filter(name => name !== node) : names
-  const places = roster.places.map(one =>
-    one.node === node ? { ...one, node: retiredName(node, at.seq) } : one,
-  )
+  const retired = retiredName(node, at.seq)
+  const places = roster.places.map(one => {
+    if (one.predecessor === node) return { ...one, predecessor: retired }
+    return one.node === node ? { ...one, node: retired } : one
+  })
   return {
     ...context,
     cohort: { ...cohort, members: without(cohort.members) },
@@ -169,7 +171,9 @@ function placeAfterDeparture(
   if (wasUnreachable && place === undefined) return undefined
   // The place keeps its refills, because this node never received the candidate.
   const from = wasUnreachable ? place?.taken?.from : undefined
-  if (from !== undefined) return { ...from, node, state: from.state === 'lost' ? 'lost' : 'vacant' }
+  const lineage = place?.predecessor !== undefined && { predecessor: place.predecessor }
+  if (from !== undefined)
+    return { ...from, ...lineage, node, state: from.state === 'lost' ? 'lost' : 'vacant' }
   const hasAgent = after?.offline === false
   const processes = hasAgent ? status.condition?.services : place?.processes
   // If the agent does not measure the bake, it ends with the wave.
@@ -187,5 +191,6 @@ function placeAfterDeparture(
     ...(processes && { processes }),
     ...(hasAgent && { exit: status.baked === context.revision ? 'late' : 'early' }),
     refills,
+    ...lineage,
   }
 }

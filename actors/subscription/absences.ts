@@ -81,6 +81,17 @@ export function workingProcesses(nodes: readonly Reported[]): ReadonlySet<string
   return names
 }
 
+/** Returns the revisions that have just replaced values which this process was running, newest first. */
+export function changesJustBefore(
+  { replacements = [] }: Absences,
+  process: string,
+  wallMs: number,
+): readonly Revision[] {
+  return replacements.flatMap(({ revision, atMs, processes }) =>
+    wallMs - atMs <= CHANGE_EFFECT_MAX_MS && processes.includes(process) ? revision : [],
+  )
+}
+
 export function absencesAfter(before: Reported, report: GroupReport, wallMs: number): Absences {
   const replacements = [...replacementIn(before, report, wallMs), ...(before.replacements ?? [])]
     .filter(({ atMs }) => wallMs - atMs <= CHANGE_EFFECT_MAX_MS)

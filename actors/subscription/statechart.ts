@@ -21,6 +21,8 @@ import { conditionOf, faultsAfter, finishedAfter, isCrashLoop, serviceOf } from 
 import { withoutIdleProcesses } from './idle-processes.ts'
 import { type PendingRestart, pendingRestartsAfter } from './pending-restarts.ts'
 import { outcomesOf } from './reported-outcomes.ts'
+import { type Run, runsAfter } from './short-runs.ts'
+import { endOfStay, type Stay, stayAfterReport } from './stays.ts'
 
 export interface SubscriptionContext
   extends Absences, Omit<CountedNode, 'baselines' | 'condition' | 'requests' | 'service'> {
@@ -64,13 +66,21 @@ export interface SubscriptionContext
   readonly occupiedSeq?: number
   /** The node is absent because it went silent, and did not leave gracefully. */
   readonly isSilent?: true | undefined
+  /** Only a pod or container has one. It is null while that node is offline. */
+  readonly stay?: Stay | null | undefined
+  readonly serviceRuns?: readonly Run[] | undefined
   /** Wall-clock time of the last change. */
   readonly sinceMs: number
 }
 
 type SubscriptionEvent =
-  | { readonly type: 'REPORT'; readonly report: GroupReport }
-  | { readonly type: 'LIVENESS'; readonly offline: boolean; readonly departure?: Departure }
+  | { readonly type: 'REPORT'; readonly report: GroupReport; readonly isEphemeral?: true }
+  | {
+      readonly type: 'LIVENESS'
+      readonly offline: boolean
+      readonly departure?: Departure
+      readonly isUnseen?: true
+    }
   | { readonly type: 'REDEEMED' }
   /** `bakeMs` is set when the process had not finished its bake. */
   | { readonly type: 'FORGET'; readonly process: string; readonly bakeMs?: number }
@@ -80,6 +90,7 @@ type SubscriptionEvent =
   | { readonly type: 'REMOVE' }
 
 type Report = On<SubscriptionEvent, 'REPORT'>
+type Liveness = On<SubscriptionEvent, 'LIVENESS'>
 type Forget = On<SubscriptionEvent, 'FORGET'>
 
 type SubscriptionInput = Pick<SubscriptionContext, 'group' | 'node' | 'via'> & { readonly offline?: boolean }
@@ -88,6 +99,8 @@ const ON_REPORT = [
   'reportCrashes',
   'reportChangedRestarts',
   'reportBusyTimes',
+  'reportStay',
+  'recordStay',
   'recordReport',
   'recordFinishedBake',
   'reportStatusChange',
@@ -145,6 +158,8 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
                 'reportCrashes',
                 'reportChangedRestarts',
                 'reportBusyTimes',
+                'reportStay',
+                'recordStay',
                 'recordReport',
                 'announceRejected',
                 'reportStatusChange',
@@ -154,7 +169,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
             },
             { target: '.waiting', actions: ON_REPORT },
           ],
-          LIVENESS: { actions: ['setLiveness', 'reportStatusChange', 'recordSentStatus'] },
+          LIVENESS: { actions: ['reportEndOfStay', 'setLiveness', 'reportStatusChange', 'recordSentStatus'] },
           FORGET: [
             {
               guard: 'interruptsBake',
@@ -223,7 +238,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
     isPhase: (_, event: Report, { phase }: { readonly phase: string }) =>
       event.report.progress?.phase === phase,
     isOffline: ({ offline }) => offline,
-    isBackOnline: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => !offline,
+    isBackOnline: (_, { offline }: Liveness) => !offline,
   },
   updates: {
     recordReport,
@@ -253,7 +268,11 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
       rebakeMs: undefined,
       owes: outstandingOf({ progress, processes, programs: known }),
     }),
-    setLiveness: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => ({ offline }),
+    recordStay(context, event: Report) {
+      const { stay } = stayChangeOf(context, event)
+      return stay === context.stay ? {} : { stay }
+    },
+    setLiveness: ({ stay }, { offline }: Liveness) => ({ offline, ...(stay && offline && { stay: null }) }),
     markSilent: (_, { isSilent }: On<SubscriptionEvent, 'ABSENT'>) => (isSilent ? { isSilent } : {}),
     clearSilent: ({ isSilent }) => (isSilent ? { isSilent: undefined } : {}),
     markJoinedByToken: () => ({ via: undefined }),
@@ -326,6 +345,13 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
       const times = newBusyTimes(known, programs, at.wallMs)
       return times.length === 0 ? [] : send(groupAddress(group), { type: 'WAS_BUSY', times })
     },
+    reportStay: (context, event: Report) =>
+      stayChangeOf(context, event).events.map(one => send(groupAddress(context.group), one)),
+    reportEndOfStay(context, { departure, isUnseen, at }: Liveness) {
+      const exit = departure?.isGraceful ? 'graceful' : isUnseen ? 'unseen' : 'vanished'
+      const events = departure ? endOfStay(context, exit, at.wallMs) : []
+      return events.map(one => send(groupAddress(context.group), one))
+    },
     reportPendingRestarts: ({ group, pendingRestarts }) =>
       pendingRestarts === undefined ? [] : send(groupAddress(group), { type: 'RESTARTS_CHANGED' }),
     reportPhaseToNode: ({ group, node, progress }) =>
@@ -338,6 +364,15 @@ export function isAbsent({ state }: ProcessReport): boolean {
   return state === 'gone' || state === 'stale'
 }
 
+function stayChangeOf(
+  context: SubscriptionContext,
+  { report: received, isEphemeral, at }: Report,
+): ReturnType<typeof stayAfterReport> {
+  return at.fold < SINCE.endsAreRecorded
+    ? { stay: undefined, events: [] }
+    : stayAfterReport(context, withoutIdleProcesses(received).counted, isEphemeral === true, at.wallMs)
+}
+
 function recordReport(
   context: SubscriptionContext,
   { report: whole, at }: Report,
@@ -345,6 +380,7 @@ function recordReport(
   const { counted: received, idle } = withoutIdleProcesses(whole)
   const { forgotten, rebakeMs, exits, active, pendingRestarts } = context
   const processes = at.fold < SINCE.processesDecide ? {} : processesOf(received, forgotten, at)
+  const absences = at.fold < SINCE.absencesHaveCauses ? {} : absencesAfter(context, received, at.wallMs)
   return {
     active: received.active,
     digest: received.digest,
@@ -356,7 +392,10 @@ function recordReport(
     ...processes,
     ...rebakeRequirement(rebakeMs),
     ...exitsAfter(exits, whole),
-    ...(at.fold >= SINCE.absencesHaveCauses && absencesAfter(context, received, at.wallMs)),
+    ...absences,
+    ...(at.fold >= SINCE.endsAreRecorded && {
+      serviceRuns: runsAfter(context, absences, processes.known, at.wallMs),
+    }),
     ...((idle ?? context.idle) && { idle }),
     ...(idle && !context.idle && { idleAtMs: at.wallMs }),
     ...((received.ranOnce ?? context.ranOnce) && { ranOnce: received.ranOnce }),

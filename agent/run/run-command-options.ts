@@ -77,7 +77,7 @@ export interface RunCommandOptions {
   /** Set if the command reads the entries from the socket. It names who still gets them as variables. */
   readonly variablesOnlyFor?: 'hooks' | 'nobody' | undefined
   /** Called at a stop request, before the command is signaled, and when the command exits with code 0. */
-  readonly onCleanEnd?: () => void
+  readonly onCleanEnd?: (how: 'stopped' | 'exited') => void
   /** Called instead if the stop request follows a crash. The agent may not know of that crash yet. */
   readonly onFailedEnd?: (reason: string) => void
   /** Set by `konor dev`, whose command may also read the socket. */

@@ -357,7 +357,7 @@ class CommandRun {
   /** Handles an unrequested exit. `isReported`: the response to an activation already reports it to the agent. */
   async #onExit(exit: CommandExit, isReported: boolean, isOldFault: boolean): Promise<void> {
     if (exit.code === 0 || this.#isShuttingDown) {
-      if (exit.code === 0) this.#options.onCleanEnd?.()
+      if (exit.code === 0) this.#options.onCleanEnd?.(this.#isShuttingDown ? 'stopped' : 'exited')
       // The command is done, so a change that is being checked must not restart it.
       this.#command.stopStarting()
       return this.#finish(exitCodeOf(exit))
@@ -458,7 +458,7 @@ class CommandRun {
   }
 
   #stopRequested(signal: NodeJS.Signals): void {
-    if (this.#crash === undefined) this.#options.onCleanEnd?.()
+    if (this.#crash === undefined) this.#options.onCleanEnd?.('stopped')
     else this.#options.onFailedEnd?.(exitText(this.#crash))
     this.#stagger.stopWaiting()
     // A requested stop is not evidence about the values.

@@ -4979,6 +4979,14 @@ export interface PostNodesNameForgetParameters {
   readonly body: PostNodesNameForgetBody
 }
 
+export interface DeleteGroupsNameLostNodesParameters {
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** perform a linearizable read */
+  readonly fresh?: boolean | undefined
+  readonly name: string
+}
+
 export interface GetAppsParameters {
   /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
@@ -5945,6 +5953,8 @@ export interface Operations {
   postNodesNameUndrain(parameters: PostNodesNameUndrainParameters, options?: WriteOptions): Promise<Node>
   /** `POST /api/v1/nodes/{name}/forget`: Stop waiting for a missing process until it runs on this node again */
   postNodesNameForget(parameters: PostNodesNameForgetParameters, options?: WriteOptions): Promise<Node>
+  /** `DELETE /api/v1/groups/{name}/lost-nodes`: End the alerts about the pods and containers of a group that will not be replaced */
+  deleteGroupsNameLostNodes(parameters: DeleteGroupsNameLostNodesParameters, options?: WriteOptions): Promise<void>
   /** `GET /api/v1/apps`: List the Git-deployed applications on all servers */
   getApps(parameters?: GetAppsParameters, options?: CallOptions): Promise<AppPage>
   /** `GET /api/v1/apps/{node}/{name}`: Get an application on a server */
@@ -6255,6 +6265,7 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   postNodesNameDrain: {"method":"POST","path":"/api/v1/nodes/{name}/drain"},
   postNodesNameUndrain: {"method":"POST","path":"/api/v1/nodes/{name}/undrain"},
   postNodesNameForget: {"method":"POST","path":"/api/v1/nodes/{name}/forget"},
+  deleteGroupsNameLostNodes: {"method":"DELETE","path":"/api/v1/groups/{name}/lost-nodes"},
   getApps: {"method":"GET","path":"/api/v1/apps","takesIndex":true},
   getAppsNodeName: {"method":"GET","path":"/api/v1/apps/{node}/{name}","takesIndex":true},
   postAppsNodeNameRollback: {"method":"POST","path":"/api/v1/apps/{node}/{name}/rollback"},

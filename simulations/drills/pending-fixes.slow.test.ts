@@ -26,6 +26,8 @@ scenario(
       alerts('pending-fix').map(one => one.replace(/and \d%/, 'and 0%')),
       page,
     )
+    await stage.wait(40)
+    t.deepEqual(alerts('failing-group'), [], 'no second page suspects the earlier job')
     cluster.program('central')?.kill('crash')
     cluster.start('central')
     await stage.wait(5)

@@ -70,6 +70,18 @@ export function declareNode(program: CliCommand): void {
 
 function declareForget(node: CliCommand): void {
   node
+    .command('forget-lost')
+    .summary('end the alerts about pods or containers that will not be replaced')
+    .argument('<group>', 'group name')
+    .example('konor node forget-lost shop-prod', 'End the page after a scale-down that killed its containers')
+    .next('konor get alerts, which changes within ten seconds.')
+    .run(async (session, group: string) => {
+      await session.client().write('DELETE', `${groupRoute(group)}/lost-nodes`)
+      const text = (): string =>
+        `${group} no longer expects a replacement for its ended pods and containers\n`
+      await session.print({ data: { group, forgotten: true }, names: [`group/${group}`], text })
+    })
+  node
     .command('forget')
     .summary('stop waiting for a process that will not return to a node')
     .argument('<name>', 'node name')

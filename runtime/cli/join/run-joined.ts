@@ -8,6 +8,7 @@ import type { Command } from 'commander'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { decodeToken, type Token } from '../../../actors/domain/token.ts'
 import type { RunningAgent } from '../../../agent/agent.ts'
+import type { CleanEnd } from '../../../agent/container.ts'
 import {
   deliveryOf,
   healthUrlOf,
@@ -75,8 +76,8 @@ export async function runJoined<Run extends RunSettings>(
       host: { name: () => name, claim: () => Promise.resolve(() => Promise.resolve()) },
     })
     try {
-      const onCleanEnd = (): void => agent.container?.stopRequested()
-      signals.onStop(onCleanEnd)
+      const onCleanEnd = (how: CleanEnd): void => agent.container?.endsCleanly(how)
+      signals.onStop(() => onCleanEnd('stopped'))
       const wait = { agent, group, last, timeoutMs, stop: signals.stop, clock: ports.clock }
       const joined = await awaitGroup({ ...wait, print: printRunNote })
       if (joined === undefined)

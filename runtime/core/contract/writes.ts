@@ -271,6 +271,8 @@ export interface ControlWrites
     target: { readonly process: string; readonly group?: string },
     caller: Caller,
   ): Promise<NodeView>
+  /** Ends the alerts about the pods and containers of a group that have ended without a replacement. */
+  forgetLostNodes(group: string, caller: Caller): Promise<void>
   removeNode(name: string, caller: Caller): Promise<void>
   freeze(caller: Caller): Promise<void>
   thaw(caller: Caller): Promise<void>

@@ -48,6 +48,8 @@ export const SYSTEM: Caller = { principal: 'system', scopes: ['system'] }
 
 /** A real leader, kernel and step runner, on an in-memory journal and a virtual clock. */
 export class TestCore {
+  /** Reports then have the digest of their revision, so central knows which ones changed a node's values. */
+  reportsDigests = false
   readonly clock: VirtualClock
   readonly journal: Journal
   readonly kernel: Kernel
@@ -257,7 +259,9 @@ export class TestCore {
     const one: GroupReport = {
       group,
       active,
-      digest: null,
+      digest:
+        (this.reportsDigests && this.group(group).revisions.find(one => one.revision === active)?.digest) ||
+        null,
       activation: active ?? 0,
       progress,
       fallback: null,

@@ -36,7 +36,9 @@ export interface GroupFailure extends Partial<SuspectedChange> {
   readonly reason?: string
   /** The process name that fails on most of its nodes. Absent if most of the group fails. */
   readonly service?: string
-  /** The longest time between two crashes of one process. */
+  /** Some of the failing nodes are pods or containers that have ended. */
+  readonly hasLostNodes?: true
+  /** The longest run between two crashes of one process. */
   readonly crashIntervalMs: number
   readonly nearbyJobs?: readonly NearbyJob[]
   /** The revision that reverted the suspected change, which is then omitted. */
@@ -104,8 +106,23 @@ export function alertedFailure(view: StateView, group: GroupContext): GroupFailu
   return { ...rest, symptom: `${failure.symptom}; job ${job} was undone`, undoneIn }
 }
 
-export function problemText({ symptom, reason }: Pick<GroupFailure, 'symptom' | 'reason'>): string {
-  return reason === undefined ? symptom : `${symptom}. Reason: "${reason}"`
+export function isCommitted({ committed, revisions }: GroupContext, revision: Revision | null): boolean {
+  return (
+    committed?.revision === revision ||
+    revisions.some(one => one.revision === revision && one.outcome === 'committed')
+  )
+}
+
+export function problemText(
+  problem: Pick<GroupFailure, 'group' | 'symptom' | 'reason' | 'hasLostNodes'>,
+): string {
+  const { group, symptom, reason, hasLostNodes } = problem
+  const text = reason === undefined ? symptom : `${symptom}. Reason: "${reason}"`
+  return hasLostNodes ? `${text}. ${forgetLostAdvice(group)}` : text
+}
+
+export function forgetLostAdvice(group: string): string {
+  return `If the ended nodes need no replacement, run konor node forget-lost ${group}`
 }
 
 export function failureSummary(failure: GroupFailure, wallMs: number): string {

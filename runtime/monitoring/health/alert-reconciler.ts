@@ -5,6 +5,7 @@ import type { AlertChange } from '../../core/leader/commands/alerts.ts'
 import { contextOf, isInState } from '../../core/kernel/actor-record.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { anomalyKey } from './anomalies/anomaly.ts'
+import { declarationOf } from './alert-kinds.ts'
 
 /** Maximum changes recorded per pass. A large incident is recorded in batches. */
 const ALERT_CHANGES_MAX = 50
@@ -16,8 +17,6 @@ export interface AlertReconcilerOptions {
   readonly logger: Logger
   /** Opaque IDs of the webhooks to notify. */
   readonly targets: readonly string[]
-  /** The reason for clearing an alert, by kind. */
-  readonly clearReasons: Readonly<Record<string, string>>
 }
 
 /**
@@ -57,19 +56,25 @@ export class AlertReconciler {
   }
 
   #changes(raised: readonly AlertContent[]): AlertChange[] {
-    const { targets, clearReasons } = this.#options
+    const { targets } = this.#options
     const wanted = new Map(raised.map(anomaly => [anomalyKey(anomaly), anomaly]))
+    const open = this.open()
+    const present = new Set([...raised, ...open].map(({ kind, subject }) => scopeOf(kind, subject)))
+    const isSuppressed = ({ kind, subject }: AlertContent): boolean =>
+      declarationOf(kind)?.suppressedBy?.some(other => present.has(scopeOf(other, subject))) === true
     const over: AlertChange[] = []
-    for (const alert of this.open()) {
+    for (const alert of open) {
       if (wanted.delete(anomalyKey(alert))) continue
       const { kind, subject } = alert
       // A newer central may have raised a kind that this one does not know.
-      const reason = clearReasons[kind] ?? 'the condition is no longer reported'
+      const reason = declarationOf(kind)?.clearReason ?? 'the condition is no longer reported'
       over.push({ change: 'clear', kind, subject, reason, targets })
     }
     return [
       ...over,
-      ...[...wanted.values()].map(anomaly => ({ change: 'raise' as const, ...anomaly, targets })),
+      ...[...wanted.values()]
+        .filter(one => !isSuppressed(one))
+        .map(anomaly => ({ change: 'raise' as const, ...anomaly, targets })),
     ]
   }
 
@@ -96,6 +101,11 @@ export class AlertReconciler {
       return []
     }
   }
+}
+
+/** An alert about a rollout is also about its group. */
+function scopeOf(kind: string, subject: string): string {
+  return anomalyKey({ kind, subject: subject.replace(/^rollout\/([^/]+)\/\d+$/, 'group/$1') })
 }
 
 /** Groups changes by action and alert kind, preserving their order. */

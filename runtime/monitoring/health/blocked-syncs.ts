@@ -4,10 +4,11 @@ import type { Clock } from '../../lib/ports/clock.ts'
 import { visibleText } from '../../lib/text/printable-text.ts'
 import { reasonLine } from './symptom-text.ts'
 import type { Condition, Finding } from './watch-conditions.ts'
+import { ALERTS } from './alert-kinds.ts'
 
 const KIND = 'blocked-sync'
 /** The Kubernetes API often fails a few requests, as when it restarts. */
-const BLOCKED_AFTER_MS = 30_000
+const BLOCKED_AFTER_MS = ALERTS['blocked-sync'].afterMs
 
 /** Raises one warning for each group whose changes `kube-sync` cannot deliver. Its pods may still work. */
 export function blockedSyncs(clock: Pick<Clock, 'wallMs'>): Condition {
@@ -15,7 +16,6 @@ export function blockedSyncs(clock: Pick<Clock, 'wallMs'>): Condition {
   let blockedMs = new Map<string, number>()
   return {
     kind: KIND,
-    clearReason: 'kube-sync can deliver changes again',
     evaluate(view) {
       const [findings, before] = [new Map<string, Finding>(), blockedMs]
       blockedMs = new Map()

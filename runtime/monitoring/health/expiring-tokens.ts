@@ -29,7 +29,6 @@ export interface EndingToken {
 export function expiringTokens(clock: Pick<Clock, 'wallMs'>): Condition {
   return {
     kind: 'expiring-token',
-    clearReason: 'the token was revoked or replaced',
     evaluate: view =>
       endingTokens(view, liveContexts(view.list('token')), clock.wallMs())
         .filter(({ isDue }) => isDue)

@@ -18,15 +18,22 @@ import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { nearbyJobs } from '../../core/leader/nearby-jobs.ts'
 import { policyNamed } from '../../core/leader/prepare/versions/policy-named.ts'
 import { isSoakingIn } from '../../core/leader/stalled-waits.ts'
-import { type GroupFailure, lastChange, problemText } from '../../core/leader/suspected-change.ts'
+import {
+  type GroupFailure,
+  isCommitted,
+  lastChange,
+  problemText,
+} from '../../core/leader/suspected-change.ts'
 import { formatNames } from '../../lib/text/format-names.ts'
-import type { Anomaly, AnomalyKind } from './anomalies/anomaly.ts'
+import type { Anomaly } from './anomalies/anomaly.ts'
 import type { ProcessSymptom, Symptom } from './anomalies/failing-process.ts'
 import { describeSymptoms } from './symptom-text.ts'
+import { ALERTS } from './alert-kinds.ts'
+import type { AlertKind } from './alert-kinds.ts'
 
 const DAY_MS = 86_400_000
 /** How long more nodes than the failure budget may fail without a warning. */
-const OVER_BUDGET_MAX_MS = 5 * 60_000
+const OVER_BUDGET_MAX_MS = ALERTS['unhealthy-nodes'].afterMs
 
 /** An online node that has processes. */
 export interface JudgedNode {
@@ -41,7 +48,7 @@ export interface Evaluation {
   readonly group: GroupContext
   readonly monotonicMs: number
   readonly wallMs: number
-  readonly isRaised: (kind: AnomalyKind) => boolean
+  readonly isRaised: (kind: AlertKind) => boolean
 }
 
 export function withSymptoms(
@@ -150,13 +157,17 @@ function startsOf(nodes: readonly JudgedNode[], field: 'onset' | 'beganMs'): rea
 
 function warningOf(
   { view, group, wallMs }: Evaluation,
-  kind: AnomalyKind,
+  kind: AlertKind,
   nodes: readonly JudgedNode[],
 ): Anomaly {
   const names = nodes.filter(isFailing).map(({ node }) => node)
   const change = lastChange(view, group, startsOf(nodes, 'onset').at(-1))
   const { symptom, ...reason } = describeSymptoms(nodes)
-  const text = problemText({ symptom: `${symptom} (${formatNames(names, NODES_NAMED_MAX)})`, ...reason })
+  const text = problemText({
+    group: group.name,
+    symptom: `${symptom} (${formatNames(names, NODES_NAMED_MAX)})`,
+    ...reason,
+  })
   const named = { nodes: names.slice(0, NODES_NAMED_MAX), count: names.length }
   return {
     kind,
@@ -185,7 +196,8 @@ function failureOf(
     ...describeSymptoms(nodes),
     ...(service !== undefined && { service }),
     crashIntervalMs: Math.ceil(all.reduce((longest, { intervalMs }) => Math.max(longest, intervalMs), 0)),
-    ...lastChange(view, group, onset),
+    // A rollout reports the nodes that it lost on its candidate, and the earlier change is no suspect.
+    ...(isOnCandidate(group, onset) ? {} : lastChange(view, group, onset)),
   }
   const beganMs = wallMs - monotonicMs + (startsOf(nodes, 'beganMs')[decisive] ?? monotonicMs)
   const nearby = nearbyJobs(view, failure, beganMs, wallMs)
@@ -193,4 +205,11 @@ function failureOf(
   const isOld = group.previous === null || isLongAfter(failure, beganMs)
   const isUnrelated = isOld && all.every(({ is }) => is === 'flagged')
   return isUnrelated && !isSoakingIn(view, group) && !isRaised('failing-group') ? undefined : failure
+}
+
+function isOnCandidate(group: GroupContext, onset: number): boolean {
+  return (
+    !isCommitted(group, onset) &&
+    (group.candidate?.revision === onset || group.revisions.some(one => one.revision === onset))
+  )
 }

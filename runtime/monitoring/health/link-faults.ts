@@ -2,8 +2,6 @@ import type { Clock } from '../../lib/ports/clock.ts'
 import { nodeOutages } from './node-outages.ts'
 import type { Condition } from './watch-conditions.ts'
 
-export const LINK_FAULT_ALERT_MS = 60_000
-
 const KINDS = [
   {
     fault: 'lost',
@@ -24,8 +22,6 @@ export function linkFaults(clock: Clock): readonly Condition[] {
       {
         kind,
         problem,
-        clearReason: 'the nodes no longer have this link fault',
-        afterMs: LINK_FAULT_ALERT_MS,
         sinceMs: ({ linkFault }) => (linkFault?.kind === fault ? linkFault.sinceMs : undefined),
       },
       clock,

@@ -6,17 +6,18 @@ import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { isoTime } from '../../lib/text/iso-time.ts'
 import type { Condition, Finding } from './watch-conditions.ts'
+import { ALERTS } from './alert-kinds.ts'
 
 /** Nodes that fail within this time of the first node belong to the same outage. */
 const OUTAGE_WINDOW_MS = 60_000
 const NAMES_MAX = 8
 
 /** A problem that many nodes can have at once. */
-export interface OutageKind extends Pick<Condition, 'kind' | 'clearReason'> {
+export interface OutageKind {
+  /** Its delay is at least `OUTAGE_WINDOW_MS`. */
+  readonly kind: 'offline-nodes' | 'unlinked-nodes' | 'stalling-links'
   /** Follows the number of nodes in the summary. */
   readonly problem: string
-  /** How long the problem lasts before it raises an alert. At least `OUTAGE_WINDOW_MS`. */
-  readonly afterMs: number
   /** Returns the wall-clock time since which the node has had the problem, or undefined. */
   sinceMs(node: NodeContext, liveness: string | undefined): number | undefined
 }
@@ -32,17 +33,18 @@ interface AffectedNode {
  * the nodes by a time range, so its size is bounded and a later outage gets its own alert.
  */
 export function nodeOutages(outageKind: OutageKind, clock: Clock): Condition {
-  const { kind, clearReason } = outageKind
+  const { kind } = outageKind
   return {
     kind,
-    clearReason,
     evaluate(view) {
       const affected = affectedNodes(view, outageKind)
       if (affected.length === 0) return []
       const outages = raisedAlerts(view, kind).filter(outage =>
         affected.some(node => isInOutage(outage, node)),
       )
-      const silent = new Set(raisedAlerts(view, 'silent-group').map(({ subject }) => subject))
+      const silent = new Set(
+        ALERTS[kind].suppressedBy.flatMap(other => raisedAlerts(view, other)).map(({ subject }) => subject),
+      )
       const unreported = affected.filter(
         node =>
           !outages.some(outage => isInOutage(outage, node)) &&
@@ -80,12 +82,12 @@ function isInOutage({ evidence: { fromMs, toMs } }: AlertContent, { sinceMs }: A
 }
 
 function newOutage(
-  { afterMs, problem }: OutageKind,
+  { kind, problem }: OutageKind,
   unreported: readonly AffectedNode[],
   nowMs: number,
 ): readonly Finding[] {
   const fromMs = unreported[0]?.sinceMs
-  if (fromMs === undefined || nowMs - fromMs < afterMs) return []
+  if (fromMs === undefined || nowMs - fromMs < ALERTS[kind].afterMs) return []
   const toMs = fromMs + OUTAGE_WINDOW_MS
   const names = unreported.filter(({ sinceMs }) => sinceMs <= toMs).map(({ name }) => name)
   const nodes = names.toSorted().slice(0, NAMES_MAX)

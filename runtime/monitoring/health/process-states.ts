@@ -20,6 +20,11 @@ import { mitigationOfRevision } from '../../core/leader/mitigation.ts'
 /** A process that starts within this time after a change may have restarted for it. */
 const RESTART_MS_MAX = 60_000
 
+export const EXIT_REASONS = {
+  change: 'clean exit soon after a change; an undo does not restart it',
+  loop: 'clean exit within a minute of each start',
+} as const
+
 export interface GroupFacts {
   readonly view: StateView
   readonly group: GroupContext
@@ -77,7 +82,10 @@ function hasSuccessor({ known = [] }: SubscriptionContext, { changedMs = Infinit
 }
 
 /** Returns the ordinary change that a clean stop followed. One that was rolled back before the stop does not count. */
-export function changeBefore({ view, group }: GroupFacts, { after = [] }: Absence): Revision | undefined {
+export function changeBefore(
+  { view, group }: GroupFacts,
+  { after = [] }: Pick<Absence, 'after'>,
+): Revision | undefined {
   return after.find((revision, index) => {
     const change = group.revisions.find(one => one.revision === revision)
     if (change === undefined || change.kind === 'restore' || change.isUrgent) return false
@@ -86,6 +94,11 @@ export function changeBefore({ view, group }: GroupFacts, { after = [] }: Absenc
       return false
     return index === 0 || (change.outcome === 'committed' && !isReverted(view, group, change))
   })
+}
+
+/** A kill switch may be meant to end a service. */
+export function followsMitigation(facts: GroupFacts, exit: Pick<Absence, 'after'>): boolean {
+  return exit.after !== undefined && changeBefore(facts, exit) === undefined
 }
 
 /**

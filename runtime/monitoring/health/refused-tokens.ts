@@ -7,14 +7,13 @@ import type { GroupContext, RefusedToken } from '../../../actors/group/context.t
 import { contextOf, isDone, isInState, liveContexts } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
+import { ALERTS } from './alert-kinds.ts'
 import type { Condition, Finding } from './watch-conditions.ts'
 
 /** A refused container may restart this much later. */
 const REFUSAL_LASTS_MS = LOOP_GAP_MAX_MS
 /** A node that joins has this long to start its service. A further refusal in that time keeps the alerts. */
 const RECOVERY_MS = 60_000
-/** Longer than the restart of a group's only process. */
-const PAGE_AFTER_MS = 30_000
 /** A refused container may never try again, so the page outlasts the refusal. That of a retired service must end. */
 const PAGE_MS_MAX = 24 * 3_600_000
 const PAGE = 'locked-out-group'
@@ -34,12 +33,10 @@ export function refusedTokens(clock: Pick<Clock, 'wallMs' | 'monotonicMs'>): rea
   let downSinceMs: ReadonlyMap<string, number> = new Map()
   const warning: Condition = {
     kind: 'refused-token',
-    clearReason: 'a node has joined the group, or none has been refused for 15 minutes',
     evaluate: view => refusingGroups(view, clock.wallMs()).map(group => findingOf(group)),
   }
   const page: Condition = {
     kind: PAGE,
-    clearReason: 'a node of the group works or has joined, or none has been refused for a day',
     evaluate(view) {
       const nowMs = clock.monotonicMs()
       const down = refusingGroups(view, clock.wallMs()).filter(
@@ -48,7 +45,9 @@ export function refusedTokens(clock: Pick<Clock, 'wallMs' | 'monotonicMs'>): rea
       )
       downSinceMs = new Map(down.map(({ name }) => [name, downSinceMs.get(name) ?? nowMs]))
       return down
-        .filter(one => isPaging(view, one) || nowMs - (downSinceMs.get(one.name) ?? nowMs) >= PAGE_AFTER_MS)
+        .filter(
+          one => isPaging(view, one) || nowMs - (downSinceMs.get(one.name) ?? nowMs) >= ALERTS[PAGE].afterMs,
+        )
         .map(group => ({ ...findingOf(group, `no node of ${group.name} works, and `), severity: 'critical' }))
     },
   }

@@ -2,30 +2,29 @@ import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import { nodeAddress, subscriptionAddress } from '../../../actors/domain/addresses.ts'
 import { pathAfterKind } from '../../../actors/domain/address.ts'
 import type { Address } from '../../../actors/domain/address.ts'
+import { systemInput } from '../../core/leader/input-of.ts'
 import type { FoldedRecord, SealingLeader } from '../../core/leader/leader.ts'
 import { contextOf, isDone, isInState, nodeStateOf, liveAt } from '../../core/kernel/actor-record.ts'
 import { runAtOnce, type Sliced } from '../../core/kernel/slices.ts'
 import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { AlertReconciler } from './alert-reconciler.ts'
-import {
-  ANOMALIES,
-  type Anomaly,
-  type AnomalyConfig,
-  type AnomalyKind,
-  CLEAR_REASONS,
-} from './anomalies/anomaly.ts'
+import { ANOMALIES, type Anomaly, type AnomalyConfig } from './anomalies/anomaly.ts'
 import { type Condition, watchConditions } from './watch-conditions.ts'
-import { FailureWatch } from './watch-failures.ts'
+import { NodeHistories } from './node-histories.ts'
+import { watchFailures } from './watch-failures.ts'
 import { type GroupMember, GroupWatch } from './watch-groups.ts'
 import { NodeWatch } from './watch-nodes.ts'
 import { watchProcesses } from './watch-processes.ts'
 import { watchRollouts } from './watch-rollouts.ts'
 import type { HealthFleet } from './health-fleet.ts'
 import { type HealthStore, RESOLUTION_MS } from './health-store.ts'
+import type { AlertKind } from './alert-kinds.ts'
 
 /** Maximum number of pending bucket writes. Further buckets are dropped. */
 const WRITES_WAITING_MAX = 3
+/** Maximum number of services whose open places one record closes. */
+const SETTLED_MAX = 100
 
 export interface AnalyticsOptions {
   readonly leader: SealingLeader
@@ -62,7 +61,7 @@ class RunningAnalytics implements Analytics {
   readonly #config: AnomalyConfig
   readonly #nodes: NodeWatch
   readonly #groups: GroupWatch
-  readonly #failures: FailureWatch
+  readonly #histories: NodeHistories
   readonly #alerts: AlertReconciler
   #rollouts: readonly Anomaly[]
   #programs: readonly Anomaly[]
@@ -82,21 +81,17 @@ class RunningAnalytics implements Analytics {
     this.#startedAtMs = clock.monotonicMs()
     this.#nodes = new NodeWatch(anomalies, this.#startedAtMs)
     this.#groups = new GroupWatch(anomalies)
-    const clearReasons = {
-      ...CLEAR_REASONS,
-      ...Object.fromEntries(conditions.map(one => [one.kind, one.clearReason])),
-    }
-    this.#alerts = new AlertReconciler({ leader, logger, targets, clearReasons })
+    this.#alerts = new AlertReconciler({ leader, logger, targets })
     const open = this.#alerts.open()
     for (const alert of open) this.#adopt(alert as Anomaly)
-    this.#failures = new FailureWatch(leader.view, this.#startedAtMs, clock.wallMs())
-    this.#rollouts = runAtOnce(this.#watchChanges())
+    this.#histories = new NodeHistories(leader.view, this.#startedAtMs, clock.wallMs())
+    this.#rollouts = runAtOnce(this.#watchChanges(false))
     // Retain these alerts unchanged until the first evaluation.
     this.#programs = open.filter(({ kind }) => kind === 'missing-program') as Anomaly[]
     this.#conditions = open.filter(alert => conditions.some(({ kind }) => kind === alert.kind))
     this.#unsubscribe = leader.onFolded(folded => {
       this.#recordLiveness(folded)
-      this.#failures.observe(leader.view, folded.changed, clock.monotonicMs(), clock.wallMs())
+      this.#histories.observe(leader.view, folded.changed, clock.monotonicMs(), clock.wallMs())
     })
     this.#scheduleNext()
   }
@@ -143,7 +138,7 @@ class RunningAnalytics implements Analytics {
     const canJudge = listenedMs >= Math.max(silenceFromMs, this.#config.silent.silentAfterMs)
     this.#groups.evaluate(this.#members(nowMs), nowMs, canJudge)
     yield
-    this.#rollouts = yield* this.#watchChanges()
+    this.#rollouts = yield* this.#watchChanges(canJudge)
     yield
     this.#conditions = watchConditions(conditions, leader.view, this.#alerts.open(), logger)
     yield
@@ -151,15 +146,18 @@ class RunningAnalytics implements Analytics {
     this.#settling = this.#alerts.reconcile(this.raised)
   }
 
-  *#watchChanges(): Sliced<readonly Anomaly[]> {
-    const { leader, clock, fleet } = this.#options
-    const isSeen = (node: string): boolean => fleet.lastSeenMs(node) !== undefined
-    const { alerts, byGroup } = this.#failures.evaluate(
+  *#watchChanges(mayRecord: boolean): Sliced<readonly Anomaly[]> {
+    const { leader, clock, logger } = this.#options
+    const { alerts, byGroup, settled } = watchFailures(
       leader.view,
+      this.#histories,
       clock.monotonicMs(),
       clock.wallMs(),
-      isSeen,
     )
+    if (settled.length > 0 && mayRecord)
+      leader
+        .submitFact(systemInput('settle-vacancies', { settled: settled.slice(0, SETTLED_MAX) }))
+        .catch((err: unknown) => logger.warn({ err }, 'cannot close the places of ended nodes; retrying'))
     yield
     return [...alerts, ...(yield* watchRollouts(leader.view, this.#alerts.open(), byGroup, clock.wallMs()))]
   }
@@ -203,7 +201,8 @@ class RunningAnalytics implements Analytics {
       const member = { node: name, isSilent, lastSeenMs, isLive: liveness !== 'offline', version }
       for (const group of Object.keys(belongs)) {
         const subscription = leader.view.get(subscriptionAddress(group, name))
-        if (subscription === undefined) continue
+        // The group's record of ended pods and containers covers this node.
+        if (subscription === undefined || contextOf(subscription).stay === null) continue
         const groups = isInState(subscription, 'following') ? counted : absent
         if (groups === absent && !isInState(subscription, 'absent')) continue
         const members = groups.get(group)
@@ -226,8 +225,8 @@ class RunningAnalytics implements Analytics {
 
   #adopt({ kind, subject, evidence }: Anomaly): void {
     const name = pathAfterKind(subject as Address)
-    this.#nodes.adopt({ kind: kind as AnomalyKind, evidence }, name)
-    this.#groups.adopt(kind as AnomalyKind, name)
+    this.#nodes.adopt({ kind: kind as AlertKind, evidence }, name)
+    this.#groups.adopt(kind as AlertKind, name)
   }
 
   #nodeExists(node: string): boolean {

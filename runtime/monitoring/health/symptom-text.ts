@@ -13,6 +13,7 @@ const EXCEPTION_LINE = /^[\w.$]*(?:Error|Exception)(?: \[\w+\])?: /
 
 const SYMPTOM_TEXTS: Readonly<Record<Symptom['is'], string>> = {
   crashing: 'crash repeatedly',
+  exiting: 'exit repeatedly',
   unhealthy: 'stay unhealthy',
   hung: 'hang',
   missing: 'are not running',
@@ -21,7 +22,7 @@ const SYMPTOM_TEXTS: Readonly<Record<Symptom['is'], string>> = {
 
 export function describeSymptoms(
   nodes: readonly { readonly symptoms: readonly ProcessSymptom[] }[],
-): Pick<GroupFailure, 'symptom' | 'reason'> {
+): Pick<GroupFailure, 'symptom' | 'reason' | 'hasLostNodes'> {
   const symptoms = nodes.flatMap(one => one.symptoms)
   const names = commonestFirst(symptoms, ({ process }) => process).map(({ process }) => visibleText(process))
   const rates = ratesOf(symptoms)
@@ -36,6 +37,7 @@ export function describeSymptoms(
   return {
     symptom: `${formatNames(names, PROCESSES_NAMED_MAX)} processes ${kinds} on ${failing} of ${nodes.length} nodes`,
     ...(reason && { reason }),
+    ...(symptoms.some(one => one.isVacancy) && { hasLostNodes: true }),
   }
 }
 

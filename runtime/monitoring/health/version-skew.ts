@@ -3,7 +3,7 @@ import { versionSkew } from '../../core/contract/version-skew.ts'
 import { contextOf, isDone, nodeStateOf } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
-import { SKEW } from './anomalies/skewed-versions.ts'
+import { ALERTS } from './alert-kinds.ts'
 import type { Condition, Finding } from './watch-conditions.ts'
 
 /** Maximum number of nodes that the alert lists. */
@@ -23,7 +23,6 @@ export function versionSkewCondition(central: string, clock: Pick<Clock, 'monoto
   let sinceMs: number | undefined
   return {
     kind: 'other-versions',
-    clearReason: 'all live nodes run the same version as central',
     evaluate(view) {
       const others = skewedNodesIn(view, central)
       if (others.length === 0) {
@@ -32,7 +31,7 @@ export function versionSkewCondition(central: string, clock: Pick<Clock, 'monoto
       }
       sinceMs ??= clock.monotonicMs()
       // After a restart, central does not know how long the skew has lasted, so it retains an existing alert.
-      if (clock.monotonicMs() - sinceMs < SKEW.graceMs) return undefined
+      if (clock.monotonicMs() - sinceMs < ALERTS['other-versions'].afterMs) return undefined
       return [findingOf(others, central)]
     },
   }

@@ -1,6 +1,7 @@
 import type { AlertSeverity, AlertContent } from '../../../actors/alert/statechart.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
+import type { AlertKind } from './alert-kinds.ts'
 
 /** A problem that a condition currently detects. */
 export interface Finding {
@@ -18,10 +19,7 @@ export interface Finding {
  * finding, and clears alerts that no longer have a finding.
  */
 export interface Condition {
-  /** The alert kind, as listed in the monitoring guide. */
-  readonly kind: string
-  /** The reason to record when the alert clears. */
-  readonly clearReason: string
+  readonly kind: AlertKind
   /**
    * Evaluates synchronously, from memory. Returns `undefined` if the state is unknown, which leaves the alerts
    * unchanged.

@@ -7,7 +7,6 @@ import type { Condition, Finding } from './watch-conditions.ts'
 /** Raises one alert for each node on which `konor run` reports a file that was changed by hand. */
 export const driftedFiles: Condition = {
   kind: 'drifted-file',
-  clearReason: 'the node no longer reports a drifted file',
   evaluate: view =>
     findingsOf(
       view,
@@ -20,7 +19,6 @@ export const driftedFiles: Condition = {
 /** Rollouts excuse such a node, so nothing else shows that it falls behind. */
 export const unwritableDisks: Condition = {
   kind: 'unwritable-disk',
-  clearReason: 'the agent can write to its disk again',
   evaluate: view =>
     findingsOf(
       view,

@@ -3,9 +3,10 @@ import type { Condition, Finding } from '../../monitoring/health/watch-condition
 import type { SourceControl } from '../../core/contract/source-views.ts'
 import { SOURCES_MAX } from './commands.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
+import { ALERTS } from '../../monitoring/health/alert-kinds.ts'
 
 /** Grace period, so that a restarting Git host or a quickly fixed typo causes no alert. */
-export const BEHIND_GRACE_MS = 10 * 60_000
+export const BEHIND_GRACE_MS = ALERTS['source-behind'].afterMs
 
 /** Raises an alert for each source that stays unreadable or has rejected files. */
 export function sourcesBehind(
@@ -16,7 +17,6 @@ export function sourcesBehind(
   let sinceMs: ReadonlyMap<string, number> | undefined
   return {
     kind: 'source-behind',
-    clearReason: 'the source is in sync, or was deleted',
     evaluate() {
       const nowMs = clock.monotonicMs()
       const behind = reads

@@ -149,7 +149,7 @@ test('a stopped process raises an alert until it runs again', async t => {
 
 test('a condition raises an alert while it holds, and an unknown result changes nothing', async t => {
   let current = (): readonly Finding[] | undefined => undefined
-  const condition = { kind: 'low-disk', clearReason: 'there is room again', evaluate: () => current() }
+  const condition = { kind: 'low-disk', evaluate: () => current() } as const
   const { core, sendHeartbeats, raised, reads } = await startAnalytics({}, new MemoryJournal(), [condition])
   const raisedAfter = async (answer: typeof current) => {
     current = answer
@@ -165,7 +165,9 @@ test('a condition raises an alert while it holds, and an unknown result changes 
   t.deepEqual(await raisedAfter(() => undefined), alert)
   t.deepEqual(await raisedAfter(unreadable), alert)
   t.deepEqual(await raisedAfter(() => []), [])
-  t.like(reads.alerts(PAGE, {}).items, [{ summary: 'nearly full', reason: 'there is room again' }])
+  t.like(reads.alerts(PAGE, {}).items, [
+    { summary: 'nearly full', reason: 'the leader has enough free disk space' },
+  ])
   await core.stop()
 })
 
@@ -177,9 +179,7 @@ test('an evaluation waits for a mitigation, and the next one still begins on tim
     evaluatedAtMs.push(clock.monotonicMs())
     return [{ subject: 'cluster/main', summary: 'nearly full' }]
   }
-  openAnalytics({ clock, logger: silentLogger }).start(core.leader, 0, [
-    { kind: 'low-disk', clearReason: '', evaluate },
-  ])
+  openAnalytics({ clock, logger: silentLogger }).start(core.leader, 0, [{ kind: 'low-disk', evaluate }])
   const alertsAfter = async (ms: number) => {
     core.clock.advanceBy(ms)
     await core.quiet()
@@ -218,8 +218,8 @@ test('a thousand open alerts neither block nor delay the next one', async t => {
   const storm = Array.from({ length: 1_200 }, (_, index) => ({ subject: `group/g${index}`, summary: 'x' }))
   const others: Finding[] = []
   const { core, sendHeartbeats, raised } = await startAnalytics({}, new MemoryJournal(), [
-    { kind: 'storm', clearReason: '', evaluate: () => storm },
-    { kind: 'other', clearReason: '', evaluate: () => others },
+    { kind: 'blocked-sync', evaluate: () => storm },
+    { kind: 'low-memory', evaluate: () => others },
   ])
   for (const [rounds, name] of [
     [2, 'during'],
@@ -230,7 +230,7 @@ test('a thousand open alerts neither block nor delay the next one', async t => {
     await sendHeartbeats(1, ALL)
     t.deepEqual(
       raised().filter(alert => alert.endsWith(name)),
-      [`other group/${name}`, `storm group/${name}`],
+      [`blocked-sync group/${name}`, `low-memory group/${name}`],
     )
   }
   t.is(raised().length, storm.length + others.length)

@@ -1,14 +1,16 @@
 import test, { type ExecutionContext } from 'ava'
 import type { ProcessReport } from '../../../actors/domain/report.ts'
-import { ADMIN } from '../../core/leader/core.test.kit.ts'
+import { ADMIN, SYSTEM } from '../../core/leader/core.test.kit.ts'
+import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { startAnalytics } from './analytics.test.kit.ts'
 
 const CRASHED = { state: 'gone', exits: 1, said: 'Error: connect ECONNREFUSED' } as const
 
 /** Starts a group of three containers, and commits the job `bad` to it. */
 async function setup(t: ExecutionContext, keepsDisks = false) {
-  const { core, journal, started, sendHeartbeats, reads } = await startAnalytics()
+  const { core, journal, started, sendHeartbeats, reads, raised } = await startAnalytics()
   t.teardown(() => core.stop())
+  core.reportsDigests = true
   const slots = ['n1', 'n2', 'n3']
   const starts = new Map<string, number>()
   let count = 0
@@ -33,13 +35,14 @@ async function setup(t: ExecutionContext, keepsDisks = false) {
       await report([node], fields)
     }
   }
-  const pass = (seconds: number) => sendHeartbeats(seconds / 10, [])
+  const pass = (seconds: number) => sendHeartbeats(seconds / 10, slots)
   const page = () => reads.alerts({ limit: 9 }, { kind: 'failing-group', state: 'raised' }).items[0]
+  await core.apply(manifests('Group web { sets: [/a], policy: eventual, processes: [app] }'))
   await report(slots)
   const bad = await core.set({ bad: 1 })
   await report(slots)
   await pass(600)
-  return { core, journal, started, slots, bad, report, start, pass, page }
+  return { core, journal, started, slots, bad, report, start, pass, page, raised }
 }
 
 for (const keepsDisks of [false, true]) {
@@ -59,7 +62,7 @@ for (const keepsDisks of [false, true]) {
     t.regex(page()?.summary ?? '', /app processes crash repeatedly.* on 3 of 3 nodes.*ECONNREFUSED/)
     t.like(page()?.evidence, { job: bad })
     await start()
-    await pass(15 * 60)
+    await pass(110)
     t.is(page(), undefined)
   })
 
@@ -78,16 +81,96 @@ for (const keepsDisks of [false, true]) {
   })
 }
 
-test('containers that are killed and never return page for 15 minutes', async t => {
-  const { core, slots, pass, page } = await setup(t)
-  await core.liveness('offline', ...slots)
-  await pass(70)
-  t.regex(page()?.summary ?? '', /are not running on 3 of 3 nodes/)
-  for (const node of slots) await core.submit(ADMIN, 'remove-node', { node })
-  await pass(12 * 60)
-  t.truthy(page())
-  await pass(3 * 60)
+test('killed containers page until a user forgets them, also after their removal and a restart', async t => {
+  const before = await setup(t)
+  await before.core.liveness('offline', ...before.slots)
+  await before.pass(70)
+  const raised = before.page()
+  t.regex(raised?.summary ?? '', /are not running on 3 of 3 nodes.* konor node forget-lost web/)
+  for (const node of before.slots) await before.core.submit(ADMIN, 'remove-node', { node })
+  await before.started.stop()
+  await before.core.stop()
+  const { core, sendHeartbeats, reads } = await startAnalytics({}, before.journal)
+  t.teardown(() => core.stop())
+  const open = () => reads.alerts({ limit: 9 }, { state: 'raised' }).items
+  await sendHeartbeats(120, [])
+  t.like(
+    open().find(one => one.kind === 'failing-group'),
+    { raisedAt: raised?.raisedAt },
+  )
+  await core.submit(ADMIN, 'forget-lost', { group: 'web' })
+  await sendHeartbeats(1, [])
+  t.deepEqual(open(), [])
+})
+
+for (const failingSince of [undefined, 2])
+  test(`the page for a loss ${failingSince ? 'stays while the survivor fails' : 'ends after the survivor has served'}`, async t => {
+    const { core, report, pass, page } = await setup(t)
+    await core.liveness('offline', 'n1', 'n2')
+    await report(['n3'], { ...(failingSince && { failingSince }) })
+    await pass(280)
+    t.truthy(page())
+    await pass(50)
+    t.is(page() !== undefined, failingSince !== undefined)
+  })
+
+for (const [title, write, laterS, pages] of [
+  ['soon after a change', {}, 300, true],
+  ['long after a change', {}, 620, false],
+  ['soon after an urgent change', { urgent: true }, 30, false],
+] as const)
+  test(`containers that exit cleanly ${title} ${pages ? 'page' : 'warn after five minutes'}`, async t => {
+    const { core, slots, report, pass, page, raised } = await setup(t)
+    const job = await core.set({ limit: 0 }, '/a', write)
+    await report(slots)
+    await pass(laterS)
+    await report(slots, { stopping: true, exited: true })
+    await core.liveness('left', ...slots)
+    await pass(280)
+    t.regex(page()?.summary ?? '', pages ? RegExp(`clean exit.* undo ${job}$`) : /^$/)
+    t.false(raised().includes('missing-program group/web'))
+    await pass(30)
+    t.true(raised().includes('missing-program group/web'))
+  })
+
+test('a third quick exit of each container pages, and their recovery ends that', async t => {
+  const { core, slots, report, start, pass, page } = await setup(t)
+  await pass(60)
+  for (let run = 0; run < 4; run++) {
+    t.is(page(), undefined)
+    await report(slots, { stopping: true, exited: true })
+    await core.liveness('left', ...slots)
+    await start()
+    await pass(20)
+  }
+  t.regex(page()?.summary ?? '', /exit repeatedly on 3 of 3 nodes/)
+  await pass(60)
   t.is(page(), undefined)
+})
+
+test('a container that cannot start beside working ones pages no one, also in the deploy that fixes it', async t => {
+  const { core, slots, report, start, pass, page } = await setup(t)
+  const serving = [...slots]
+  for (let attempt = 0; attempt < 12; attempt++) {
+    await start({ ...CRASHED, revision: null }, [0])
+    await core.liveness('left', slots[0] ?? '')
+    await pass(60)
+  }
+  await start()
+  await report(serving, { stopping: true })
+  await core.liveness('left', ...serving)
+  await pass(10)
+  t.is(page(), undefined)
+  await pass(20 * 60)
+  t.is(core.group('web').vacancies, undefined, 'nothing stays in the journal')
+})
+
+test('an undo does not hide the containers that are still down', async t => {
+  const { core, slots, bad, pass, page } = await setup(t)
+  await core.liveness('offline', ...slots)
+  await core.undo(bad)
+  await pass(80)
+  t.regex(page()?.summary ?? '', /are not running on 3 of 3 nodes(?!.*job undo)/)
 })
 
 test('containers that fail side by side are not successors of each other', async t => {
@@ -145,19 +228,14 @@ test('deploys, one lost container and a scale to zero page no one', async t => {
   await passQuietly(120)
 })
 
-test('a new leader counts the end of a container only after a heartbeat of it', async t => {
-  const before = await setup(t)
-  await before.started.stop()
-  await before.core.stop()
-  const { core, sendHeartbeats, raised } = await startAnalytics({}, before.journal)
-  t.teardown(() => core.stop())
-  const isPaging = () => raised().includes('failing-group group/web')
-  // A scale-down stopped two containers while central was down.
-  await sendHeartbeats(2, ['n1'])
-  await core.liveness('offline', 'n2', 'n3')
-  await sendHeartbeats(9, ['n1'])
-  t.false(isPaging())
-  await core.liveness('offline', 'n1')
-  await sendHeartbeats(9, [])
-  t.true(isPaging())
+test('containers that ended while central was down page only if none is left', async t => {
+  const { core, pass, page } = await setup(t)
+  const vanish = (...nodes: readonly string[]) =>
+    core.submit(SYSTEM, 'liveness', { changes: nodes.map(node => ({ node, to: 'offline', isUnseen: true })) })
+  await vanish('n2', 'n3')
+  await pass(90)
+  t.is(page(), undefined)
+  await vanish('n1')
+  await pass(90)
+  t.truthy(page())
 })

@@ -107,6 +107,7 @@ function refusedWrites(
     drainNode: refuse,
     undrainNode: refuse,
     forgetProcess: refuse,
+    forgetLostNodes: refuse,
     removeNode: refuse,
     freeze: refuse,
     thaw: refuse,

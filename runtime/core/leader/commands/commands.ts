@@ -53,6 +53,7 @@ import { tokenRefusedCommand } from './refused-tokens.ts'
 import { requestCommand } from './requests.ts'
 import { cancelCommand, controlCommand, rollbackCommand } from './rollout.ts'
 import { createTokenCommand, redeemCommand, revokeTokenCommand } from './tokens.ts'
+import { forgetLostCommand, settleVacanciesCommand } from './vacancies.ts'
 import { declareCommand } from './declare.ts'
 import type { FoldHooks, Command, BodiesOf } from './command.ts'
 import { skipWaitCommand } from './waits.ts'
@@ -70,6 +71,7 @@ const COMMANDS = {
   'delete-group': { scope: 'admin', authorize: checkGroupDeletion, apply: deleteGroupCommand },
   'delete-policy': { scope: 'admin', authorize: checkPolicyDeletion, apply: deletePolicyCommand },
   'drain-node': { scope: 'admin', authorize: checkNode, apply: drainNodeCommand },
+  'forget-lost': { scope: 'admin', authorize: checkNamedGroup, apply: forgetLostCommand },
   'forget-process': { scope: 'admin', authorize: checkNode, apply: forgetProcessCommand },
   freeze: { scope: 'admin', authorize: checkEveryGroup, apply: freezeCommand, isControl: true },
   'hand-over': { scope: 'admin', authorize: operatorsOnly, apply: handOverCommand },
@@ -113,6 +115,7 @@ const COMMANDS = {
   'record-verdict': { scope: 'system', apply: recordVerdictCommand },
   'request-verdict': { scope: 'system', apply: requestVerdictCommand },
   'token-refused': { scope: 'system', apply: tokenRefusedCommand },
+  'settle-vacancies': { scope: 'system', apply: settleVacanciesCommand },
   timer: { scope: 'system', apply: timerCommand },
 } as const satisfies Readonly<Record<string, Command>>
 

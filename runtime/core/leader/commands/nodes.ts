@@ -75,6 +75,8 @@ export interface LivenessBody {
     readonly node: string
     readonly to: LivenessState
     readonly unlinkedSeq?: number
+    /** The node has had no link to this leader, which would therefore have missed a graceful leave. */
+    readonly isUnseen?: true
   }[]
 }
 

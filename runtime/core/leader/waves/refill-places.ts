@@ -95,6 +95,7 @@ export function refillPlaces(
       ...place,
       ...(!isOffered(cohort, successor.name) && { taken }),
       node: successor.name,
+      predecessor: place.node,
       isBaked: false,
       refills: refillsAfter(place, successor),
     }
@@ -107,7 +108,12 @@ function handedBack(place: Place): Place {
   const from = place.state === 'joining' ? place.taken?.from : undefined
   return from === undefined
     ? place
-    : { ...from, node: place.node, state: from.state === 'lost' ? 'lost' : 'vacant' }
+    : {
+        ...from,
+        node: place.node,
+        predecessor: place.predecessor ?? from.node,
+        state: from.state === 'lost' ? 'lost' : 'vacant',
+      }
 }
 
 /** Returns whether every node that this wave added is gone, although a later wave has processes to harm. */

@@ -9452,6 +9452,24 @@ type GetGroupsNameEffectiveParams struct {
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 }
 
+// DeleteGroupsNameLostNodesParams defines parameters for DeleteGroupsNameLostNodes.
+type DeleteGroupsNameLostNodesParams struct {
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh perform a linearizable read
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
+	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
+
+	// KonorMessage A one-line, percent-encoded reason for the change. It appears in the job, the audit log and the server log.
+	KonorMessage *string `json:"Konor-Message,omitempty"`
+
+	// KonorMessageBody The further lines of the reason, percent-encoded.
+	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
+}
+
 // GetGroupsNameNodesParams defines parameters for GetGroupsNameNodes.
 type GetGroupsNameNodesParams struct {
 	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
@@ -13459,6 +13477,11 @@ type ClientInterface interface {
 	// Corresponds with GET /api/v1/groups/{name}/effective (the `GetGroupsNameEffective` operationId).
 	GetGroupsNameEffective(ctx context.Context, name string, params *GetGroupsNameEffectiveParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// DeleteGroupsNameLostNodes End the alerts about the pods and containers of a group that will not be replaced
+	//
+	// Corresponds with DELETE /api/v1/groups/{name}/lost-nodes (the `DeleteGroupsNameLostNodes` operationId).
+	DeleteGroupsNameLostNodes(ctx context.Context, name string, params *DeleteGroupsNameLostNodesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetGroupsNameNodes List the nodes of a group with their rollout progress
 	//
 	// Corresponds with GET /api/v1/groups/{name}/nodes (the `GetGroupsNameNodes` operationId).
@@ -15883,6 +15906,21 @@ func (c *Client) GetGroupsNameDiff(ctx context.Context, name string, params *Get
 // Corresponds with GET /api/v1/groups/{name}/effective (the `GetGroupsNameEffective` operationId).
 func (c *Client) GetGroupsNameEffective(ctx context.Context, name string, params *GetGroupsNameEffectiveParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetGroupsNameEffectiveRequest(c.Server, name, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// DeleteGroupsNameLostNodes End the alerts about the pods and containers of a group that will not be replaced
+//
+// Corresponds with DELETE /api/v1/groups/{name}/lost-nodes (the `DeleteGroupsNameLostNodes` operationId).
+func (c *Client) DeleteGroupsNameLostNodes(ctx context.Context, name string, params *DeleteGroupsNameLostNodesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDeleteGroupsNameLostNodesRequest(c.Server, name, params)
 	if err != nil {
 		return nil, err
 	}
@@ -27114,6 +27152,116 @@ func NewGetGroupsNameEffectiveRequest(server string, name string, params *GetGro
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewDeleteGroupsNameLostNodesRequest constructs an http.Request for the DeleteGroupsNameLostNodes method
+func NewDeleteGroupsNameLostNodesRequest(server string, name string, params *DeleteGroupsNameLostNodesParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/groups/" + pathParam0 + "/lost-nodes"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodDelete, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		if params.IdempotencyKey != nil {
+			var headerParam0 string
+
+			headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", *params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Idempotency-Key", headerParam0)
+		}
+
+		if params.KonorMessage != nil {
+			var headerParam1 string
+
+			headerParam1, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message", *params.KonorMessage, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message", headerParam1)
+		}
+
+		if params.KonorMessageBody != nil {
+			var headerParam2 string
+
+			headerParam2, err = runtime.StyleParamWithOptions("simple", false, "Konor-Message-Body", *params.KonorMessageBody, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("Konor-Message-Body", headerParam2)
+		}
+
 	}
 
 	return req, nil
@@ -40337,6 +40485,13 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /api/v1/groups/{name}/effective (the `GetGroupsNameEffective` operationId).
 	GetGroupsNameEffectiveWithResponse(ctx context.Context, name string, params *GetGroupsNameEffectiveParams, reqEditors ...RequestEditorFn) (*GetGroupsNameEffectiveResponse, error)
 
+	// DeleteGroupsNameLostNodesWithResponse End the alerts about the pods and containers of a group that will not be replaced
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with DELETE /api/v1/groups/{name}/lost-nodes (the `DeleteGroupsNameLostNodes` operationId).
+	DeleteGroupsNameLostNodesWithResponse(ctx context.Context, name string, params *DeleteGroupsNameLostNodesParams, reqEditors ...RequestEditorFn) (*DeleteGroupsNameLostNodesResponse, error)
+
 	// GetGroupsNameNodesWithResponse List the nodes of a group with their rollout progress
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -44762,6 +44917,44 @@ func (r GetGroupsNameEffectiveResponse) Status() string {
 
 // StatusCode returns HTTPResponse.StatusCode
 func (r GetGroupsNameEffectiveResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// DeleteGroupsNameLostNodesResponse204Headers the declared response headers of an HTTP 204 response for DeleteGroupsNameLostNodes
+type DeleteGroupsNameLostNodesResponse204Headers struct {
+	KonorIndex *string
+}
+
+// DeleteGroupsNameLostNodesResponseDefaultHeaders the declared response headers of an HTTP default response for DeleteGroupsNameLostNodes
+type DeleteGroupsNameLostNodesResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type DeleteGroupsNameLostNodesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers204 the parsed response headers for an HTTP 204 response
+	Headers204 *DeleteGroupsNameLostNodesResponse204Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *DeleteGroupsNameLostNodesResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r DeleteGroupsNameLostNodesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r DeleteGroupsNameLostNodesResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -51188,6 +51381,19 @@ func (c *ClientWithResponses) GetGroupsNameEffectiveWithResponse(ctx context.Con
 		return nil, err
 	}
 	return ParseGetGroupsNameEffectiveResponse(rsp)
+}
+
+// DeleteGroupsNameLostNodesWithResponse End the alerts about the pods and containers of a group that will not be replaced
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with DELETE /api/v1/groups/{name}/lost-nodes (the `DeleteGroupsNameLostNodes` operationId).
+func (c *ClientWithResponses) DeleteGroupsNameLostNodesWithResponse(ctx context.Context, name string, params *DeleteGroupsNameLostNodesParams, reqEditors ...RequestEditorFn) (*DeleteGroupsNameLostNodesResponse, error) {
+	rsp, err := c.DeleteGroupsNameLostNodes(ctx, name, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDeleteGroupsNameLostNodesResponse(rsp)
 }
 
 // GetGroupsNameNodesWithResponse List the nodes of a group with their rollout progress
@@ -59105,6 +59311,65 @@ func ParseGetGroupsNameEffectiveResponse(rsp *http.Response) (*GetGroupsNameEffe
 		response.Headers200 = &headers
 	case true:
 		var headers GetGroupsNameEffectiveResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseDeleteGroupsNameLostNodesResponse parses an HTTP response from a DeleteGroupsNameLostNodesWithResponse call
+func ParseDeleteGroupsNameLostNodesResponse(rsp *http.Response) (*DeleteGroupsNameLostNodesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &DeleteGroupsNameLostNodesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case rsp.StatusCode == 204:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 204:
+		var headers DeleteGroupsNameLostNodesResponse204Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers204 = &headers
+	case true:
+		var headers DeleteGroupsNameLostNodesResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

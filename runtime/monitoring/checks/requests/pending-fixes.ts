@@ -98,8 +98,6 @@ function failsNow(slots: Slots): boolean {
 /** Keeps the last verdict of each running rollout, for the alert `pending-fix`. */
 export class PendingFixes implements Condition {
   readonly kind = KIND
-  readonly clearReason =
-    'the nodes without the change no longer fail, those with it fail too, or its rollout ended'
   /** By the rollout's address. */
   #verdicts = new Map<string, FixVerdict>()
 

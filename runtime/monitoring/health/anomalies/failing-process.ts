@@ -1,11 +1,16 @@
 // Decides from reports whether one process on one node crashes repeatedly, hangs, or stays unhealthy or down.
 
-import { LOOP_CRASHES, LOOP_GAP_MAX_MS, loopEndMs } from '../../../../actors/domain/process-health.ts'
+import {
+  LOOP_CRASHES,
+  LOOP_GAP_MAX_MS,
+  loopEndMs,
+  recoveryMs,
+} from '../../../../actors/domain/process-health.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
 
 /** How long a process may be unhealthy, and how long if it has just started. */
 const UNHEALTHY_MAX_MS = 30_000
-const STARTING_MAX_MS = 60_000
+export const STARTING_MAX_MS = 60_000
 /** A shorter healthy period, such as a restart, does not end a lasting problem. */
 const HEALTHY_MIN_MS = 15_000
 /** A hang that returns this soon continues its period. A restarted process looks healthy for 15 polls. */
@@ -50,7 +55,7 @@ interface CrashLoop {
   /** The latest crash, and the number of crashes on its revision. */
   readonly last: { readonly atMs: number; readonly revision: Revision; readonly count: number }
   readonly upSinceMs: number
-  /** The longest time between two crashes. */
+  /** The longest run between two crashes. */
   readonly intervalMs: number
 }
 
@@ -66,7 +71,7 @@ interface UnhealthyPeriod {
 }
 
 export interface Symptom {
-  readonly is: 'crashing' | 'unhealthy' | 'hung' | 'missing' | 'flagged'
+  readonly is: 'crashing' | 'exiting' | 'unhealthy' | 'hung' | 'missing' | 'flagged'
   readonly onset: Revision
   readonly beganMs: number
   /** False while the evidence is too short for an alert. */
@@ -77,6 +82,8 @@ export interface Symptom {
 
 export interface ProcessSymptom extends Symptom {
   readonly process: string
+  /** Set if the symptom comes from pods or containers that have ended. */
+  readonly isVacancy?: true
   /** The requests that raised a flag. */
   readonly requests?: { readonly percent: number; readonly areRefused: boolean }
 }
@@ -162,21 +169,21 @@ function nextLoop(
   const count = crashes + (loop?.last.revision === revision ? loop.last.count : 0)
   const latest = { last: { atMs: nowMs, revision, count }, upSinceMs: nowMs }
   if (loop === undefined) return { ...latest, onset: revision, beganMs: nowMs, count: crashes, intervalMs: 0 }
-  const gapMs = Math.min(nowMs - loop.last.atMs, LOOP_GAP_MAX_MS)
+  const runMs = Math.min(nowMs - loop.upSinceMs, LOOP_GAP_MAX_MS)
   // A single crash long before the others is not part of the loop, and must not date its onset.
-  if (loop.count === 2 && loop.intervalMs > loopEndMs(gapMs))
+  if (loop.count === 2 && loop.intervalMs > loopEndMs(runMs))
     return {
       ...latest,
       onset: loop.last.revision,
       beganMs: loop.last.atMs,
       count: 1 + crashes,
-      intervalMs: gapMs,
+      intervalMs: runMs,
     }
-  return { ...loop, ...latest, count: loop.count + crashes, intervalMs: Math.max(loop.intervalMs, gapMs) }
+  return { ...loop, ...latest, count: loop.count + crashes, intervalMs: Math.max(loop.intervalMs, runMs) }
 }
 
 function isOver({ count, upSinceMs, intervalMs }: CrashLoop, nowMs: number): boolean {
-  return nowMs - upSinceMs >= (count === 1 ? LOOP_GAP_MAX_MS : loopEndMs(intervalMs))
+  return nowMs - upSinceMs >= (count === 1 ? LOOP_GAP_MAX_MS : recoveryMs(intervalMs))
 }
 
 function nextPeriod(

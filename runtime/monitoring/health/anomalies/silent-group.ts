@@ -1,3 +1,5 @@
+import { ALERTS } from '../alert-kinds.ts'
+
 export interface SilentConfig {
   /** A node is silent after this long without a heartbeat. */
   readonly silentAfterMs: number
@@ -10,7 +12,7 @@ export interface SilentConfig {
 
 /** Raises when at least half of a group has been silent for a minute, in two consecutive evaluations. */
 export const SILENT: SilentConfig = {
-  silentAfterMs: 60_000,
+  silentAfterMs: ALERTS['silent-group'].afterMs,
   shareMin: 0.5,
   shareToClear: 0.25,
   evaluations: 2,

@@ -1,9 +1,11 @@
+import { ALERTS } from '../alert-kinds.ts'
+
 export interface SkewConfig {
   /** Grace period for upgrades. Mixed versions raise the alert after this time. */
   readonly graceMs: number
 }
 
-export const SKEW: SkewConfig = { graceMs: 1_800_000 }
+export const SKEW: SkewConfig = { graceMs: ALERTS['skewed-versions'].afterMs }
 
 export interface SkewState {
   readonly isRaised: boolean

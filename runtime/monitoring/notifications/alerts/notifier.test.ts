@@ -61,7 +61,7 @@ async function lead(t: ExecutionContext, world: ReturnType<typeof createWorld>) 
       anomalies: { ...ANOMALIES, silent: { ...ANOMALIES.silent, silentAfterMs: 1e9 } },
     },
   })
-  const condition = { kind: 'low-disk', clearReason: 'it is calm', evaluate: () => world.findings }
+  const condition = { kind: 'low-disk', evaluate: () => world.findings } as const
   const { bulletin, webhook } = opened.postingFor(leader, 'c1')
   const idle = { ...bulletin, perform: () => new Promise<never>(() => {}) }
   // The test kit's leader runs the other steps.
@@ -109,7 +109,7 @@ test('simultaneous alerts form one message, are not repeated by a new leader, an
   t.is(world.slack().length, 1, 'one of them is still raised')
   world.findings = []
   await second.pass(20)
-  t.regex(world.slack()[1] ?? '', /^\[prod\] Resolved: .*Resolved: it is calm\.$/s)
+  t.regex(world.slack()[1] ?? '', /^\[prod\] Resolved: .*Resolved: the leader has enough free disk space\.$/s)
   const [trigger, resolve, ...more] = world.bodies('pager')
   t.like(trigger, {
     routing_key: KEY,

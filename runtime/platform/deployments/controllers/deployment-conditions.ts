@@ -11,15 +11,15 @@ import { currentUpgrade } from '../reads/upgrade-text.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { hasUnknownApplyResult } from '../commands.ts'
 import { runnerAccess } from '../runner-access.ts'
+import { ALERTS } from '../../../monitoring/health/alert-kinds.ts'
 
 /** A short cloud outage should not page anyone. */
-export const DRIFT_CHECK_FAILURE_GRACE_MS = 60 * 60_000
+export const DRIFT_CHECK_FAILURE_GRACE_MS = ALERTS['unlooked-deployments'].afterMs
 const OUTAGE_GRACE_MS = 10 * 60_000
 
 // An alert keeps its first summary. With one kind, a failure just after an approval would send no notification.
 const waiting = (clock: Pick<Clock, 'wallMs'>): Condition => ({
   kind: 'waiting-deployment',
-  clearReason: 'the operation continued, or was aborted or replaced',
   evaluate: evaluateNeed((record, view) => {
     if (isInState(record, 'paused')) return 'has a plan that waits for approval'
     const { path, order, task, outage } = contextOf(record)
@@ -31,7 +31,6 @@ const waiting = (clock: Pick<Clock, 'wallMs'>): Condition => ({
 
 const unmerged: Condition = {
   kind: 'unmerged-deployment',
-  clearReason: 'the branch was merged, or the operation failed, or was aborted or replaced',
   evaluate: evaluateNeed(record =>
     awaitsMerge(contextOf(record)) ? 'has a branch that waits for its merge' : undefined,
   ),
@@ -39,7 +38,6 @@ const unmerged: Condition = {
 
 const failed: Condition = {
   kind: 'failed-deployment',
-  clearReason: 'an operation or a rollout of the outputs started or continued, or the deployment was deleted',
   evaluate: evaluateNeed((record, view) => {
     if (hasUnknownApplyResult(record)) return 'has an apply whose result is unknown'
     const { path, trouble, touched } = contextOf(record)
@@ -54,13 +52,11 @@ const failed: Condition = {
 
 const drifted: Condition = {
   kind: 'drifted-deployment',
-  clearReason: 'the drift was repaired, or a later operation failed or deleted the deployment',
   evaluate: evaluateProblemState('drifted', 'has drifted from its desired state'),
 }
 
 const conflicting: Condition = {
   kind: 'conflicting-deployment',
-  clearReason: 'a later operation succeeded, failed for another reason, or deleted the deployment',
   evaluate: evaluateProblemState(
     'conflict',
     'cannot be delivered, because its files in Git were changed outside Konorkestra',
@@ -69,7 +65,6 @@ const conflicting: Condition = {
 
 const rolledBack: Condition = {
   kind: 'undone-upgrade',
-  clearReason: 'the offer has a new version, or the upgrade was retried',
   evaluate: view =>
     view.list('offer').flatMap(record => {
       const { name, head } = contextOf(record)
@@ -89,7 +84,6 @@ export function deploymentConditions(clock: Pick<Clock, 'wallMs'>): readonly Con
   // One alert per offer, because a lost runner or an expired credential affects all of its deployments.
   const checksFailing: Condition = {
     kind: 'unlooked-deployments',
-    clearReason: 'drift checks are working again, or none is scheduled',
     evaluate(view) {
       const offers = view.list('stack').flatMap(record => {
         const stack = contextOf(record)

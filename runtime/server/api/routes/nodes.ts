@@ -85,6 +85,18 @@ function nodeWriteRoutes(app: FastifyInstance, { control }: ApiContext): void {
     },
   })
 
+  addRoute(app, 'DELETE', '/api/v1/groups/:name/lost-nodes', {
+    access: 'command',
+    tag,
+    summary: 'End the alerts about the pods and containers of a group that will not be replaced',
+    params,
+    answers: { 204: null },
+    async handler(request, reply) {
+      await control.forgetLostNodes(request.params.name, callerOf(request))
+      return reply.status(204).send()
+    },
+  })
+
   addRoute(app, 'DELETE', '/api/v1/nodes/:name', {
     access: 'command',
     tag,

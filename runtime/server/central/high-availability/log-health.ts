@@ -17,6 +17,7 @@ import { CLUSTER } from '../../../../actors/domain/addresses.ts'
 import type { StorageUsage } from '../../../journal/jetstream/log-storage.ts'
 import { lostJournal } from '../../../journal/journal-errors.ts'
 import { LostReplicas } from './lost-replicas.ts'
+import { ALERTS } from '../../../monitoring/health/alert-kinds.ts'
 
 /** Consecutive polls that must miss a stream. Servers that have just restarted may not have loaded it yet. */
 const POLLS_WITHOUT_STREAM = 10
@@ -202,7 +203,6 @@ export interface StorageWatchOptions {
 export class StorageWatch {
   readonly condition: Condition = {
     kind: 'log-storage',
-    clearReason: 'NATS has enough free storage again',
     evaluate: () => this.#usages && (this.#isLow ? [{ subject: CLUSTER, summary: this.detail }] : []),
   }
   readonly #options: StorageWatchOptions
@@ -248,7 +248,7 @@ export class StorageWatch {
     this.#usages = fills
     this.#isLow = fills.some(fill => usedShareOf(fill) >= (wasLow ? CLEAR_AT_SHARE : WARN_AT_SHARE))
     if (this.#isLow && !wasLow) logger.warn({}, this.detail)
-    if (wasLow && !this.#isLow) logger.info({}, `${this.condition.clearReason}: ${this.detail}`)
+    if (wasLow && !this.#isLow) logger.info({}, `${ALERTS['log-storage'].clearReason}: ${this.detail}`)
     metrics.resetGauge('konor_log_storage_bytes')
     metrics.resetGauge('konor_log_storage_max_bytes')
     for (const { of, usedBytes, maxBytes } of fills) {

@@ -1,5 +1,5 @@
 import { raisedAlerts } from '../../../monitoring/health/node-outages.ts'
-import { OFFLINE_AFTER_MS } from '../../../monitoring/health/offline-nodes.ts'
+import { ALERTS } from '../../../monitoring/health/alert-kinds.ts'
 import type { Condition, Finding } from '../../../monitoring/health/watch-conditions.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { type CentralStatus, FORGOTTEN_AFTER_MS } from './centrals-registry.ts'
@@ -25,7 +25,6 @@ interface LastStatus {
 export class LostCentrals {
   readonly condition: Condition = {
     kind: KIND,
-    clearReason: 'the central is back, was replaced, or has been gone for a day',
     evaluate: view => this.findings(raisedAlerts(view, KIND)),
   }
   readonly #clock: Clock
@@ -65,7 +64,8 @@ export class LostCentrals {
       return isRecent && this.#running() < Number(evidence['expected'])
     })
     for (const [subject, { atMs, isLeaving, expected }] of this.#seen) {
-      if (isLeaving || nowMs - Math.max(atMs, this.#connectedSinceMs) < OFFLINE_AFTER_MS) continue
+      if (isLeaving || nowMs - Math.max(atMs, this.#connectedSinceMs) < ALERTS['lost-central'].afterMs)
+        continue
       if (findings.some(finding => finding.subject === subject)) continue
       findings.push({
         subject,

@@ -1,14 +1,13 @@
 import { CLUSTER } from '../../../../actors/domain/addresses.ts'
 import type { LogStatus } from '../../../journal/jetstream/log-watch.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
-import { OFFLINE_AFTER_MS } from '../../../monitoring/health/offline-nodes.ts'
+import { ALERTS } from '../../../monitoring/health/alert-kinds.ts'
 import type { Condition, Finding } from '../../../monitoring/health/watch-conditions.ts'
 
 /** Finds NATS servers that lack a current replica. Each has its own timer, so a rolling restart raises no alert. */
 export class LostReplicas {
   readonly condition: Condition = {
     kind: 'log-replicas',
-    clearReason: 'all NATS replicas are current again',
     evaluate: () => this.findings(),
   }
   readonly #clock: Clock
@@ -30,7 +29,8 @@ export class LostReplicas {
   findings(): readonly Finding[] | undefined {
     if (this.#status?.unavailable === undefined) return undefined
     if (this.#sinceMs.size === 0) return []
-    if (this.#clock.monotonicMs() - Math.min(...this.#sinceMs.values()) < OFFLINE_AFTER_MS) return undefined
+    if (this.#clock.monotonicMs() - Math.min(...this.#sinceMs.values()) < ALERTS['log-replicas'].afterMs)
+      return undefined
     return [{ subject: CLUSTER, summary: `the journal on NATS has lost a replica: ${this.#status.detail}` }]
   }
 }

@@ -7,10 +7,11 @@ import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import type { Condition, Finding } from '../../../monitoring/health/watch-conditions.ts'
 import { thawReverts } from './fleet-survey.ts'
+import { ALERTS } from '../../../monitoring/health/alert-kinds.ts'
 
 export const THAW_CHECK_MS = 1_000
 /** Agents reconnect within this time, so an ordinary takeover raises no alert. */
-export const TAKEOVER_ALERT_MS = 60_000
+export const TAKEOVER_ALERT_MS = ALERTS['frozen-takeover'].afterMs
 
 export interface AutomaticThawOptions {
   readonly leader: Pick<Leader, 'view' | 'getBlob' | 'position' | 'submit' | 'onFolded'>
@@ -24,7 +25,6 @@ export interface AutomaticThawOptions {
  */
 export class AutomaticThaw implements Condition {
   readonly kind = 'frozen-takeover'
-  readonly clearReason = 'the freeze has ended, or a user has set it'
   readonly #options: AutomaticThawOptions
   readonly #unsubscribe: () => void
   #cancel: (() => void) | undefined

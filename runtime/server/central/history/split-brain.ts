@@ -32,7 +32,6 @@ export interface SplitBrainOptions {
  */
 export class SplitBrainDetector implements Condition {
   readonly kind = 'second-central'
-  readonly clearReason = 'no node has reported the second central recently, but it may still be running'
   readonly #options: SplitBrainOptions
   readonly #startedMs: number
   /** Nodes that follow another central, with the time of their last connection. */

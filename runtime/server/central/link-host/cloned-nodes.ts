@@ -18,7 +18,6 @@ interface Rejection {
 /** Raises the `cloned-node` alert while central keeps rejecting a second agent with a node's key. */
 export class ClonedNodes implements Condition {
   readonly kind = 'cloned-node'
-  readonly clearReason = 'only one agent connects as this node'
   readonly #clock: Clock
   readonly #startedMs: number
   readonly #rejections = new Map<string, Rejection>()

@@ -8,26 +8,24 @@ import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 
-/**
- * Returns the crashes that each successor inherits, by node. A place does not name its earlier nodes. So a node
- * inherits from the worst of those that were lost one refill before it.
- */
+/** Returns the crashes that each successor inherits, by node. */
 export function inheritedCrashes(
   view: StateView,
   rollout: RolloutContext,
 ): ReadonlyMap<string, InheritedCrashes> {
   const places = rollout.roster?.places ?? []
-  const byRefills: (InheritedCrashes | undefined)[] = []
-  const replaced = places.filter(({ state, isBaked }) => state === 'replaced' && !isBaked)
-  for (const place of replaced.toSorted((one, other) => refillsOf(one) - refillsOf(other))) {
-    const refills = refillsOf(place)
-    const left = crashesLeftBy(view, rollout, place.node, byRefills[refills])
-    if ((left?.crashes ?? 0) > (byRefills[refills + 1]?.crashes ?? 0)) byRefills[refills + 1] = left
+  const replaced = new Map(places.flatMap(one => (one.state === 'replaced' ? [[one.node, one]] : [])))
+  const inheritedBy = (place: Place): InheritedCrashes | undefined => {
+    const before = replaced.get(place.predecessor ?? '')
+    // Each place has one successor, so the walk ends.
+    if (before === undefined || before.isBaked || !replaced.delete(before.node)) return undefined
+    const earlier = inheritedBy(before)
+    return refillsOf(place) > refillsOf(before) ? crashesLeftBy(view, rollout, before.node, earlier) : earlier
   }
   return new Map(
     places.flatMap(place => {
-      const inherited = isOpen(place) || place.state === 'replaced' ? undefined : byRefills[refillsOf(place)]
-      return inherited === undefined ? [] : [[place.node, inherited]]
+      const inherited = isOpen(place) || place.state === 'replaced' ? undefined : inheritedBy(place)
+      return inherited?.crashes ? [[place.node, inherited]] : []
     }),
   )
 }

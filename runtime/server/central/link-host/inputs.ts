@@ -11,6 +11,8 @@ export interface LivenessChange {
   readonly to: LivenessState
   /** As in `Departure`. */
   readonly unlinkedSeq?: number
+  /** As in `LivenessBody`. */
+  readonly isUnseen?: true
 }
 
 export interface LinkFaultChange {

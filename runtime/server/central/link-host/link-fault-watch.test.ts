@@ -1,7 +1,8 @@
 import test, { type ExecutionContext } from 'ava'
 import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import { ADMIN, declare, TestCore } from '../../../core/leader/core.test.kit.ts'
-import { LINK_FAULT_ALERT_MS, linkFaults } from '../../../monitoring/health/link-faults.ts'
+import { ALERTS } from '../../../monitoring/health/alert-kinds.ts'
+import { linkFaults } from '../../../monitoring/health/link-faults.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
 import { createGroupReads } from '../reads/group-reads.ts'
 import { nodeView } from '../reads/node-view.ts'
@@ -93,7 +94,7 @@ test('a live node without a link is stale, is named by its rollout and raises an
   await pass(2_000)
   t.deepEqual([stale(), faultOf('a'), alerts()], [['a'], 'lost', []])
   t.regex(waitsFor(), /on 1 of 2 required nodes: node a has no link to central \(.*konor node drain a\)$/)
-  await pass(LINK_FAULT_ALERT_MS)
+  await pass(ALERTS['unlinked-nodes'].afterMs)
   t.regex(alerts().join(), /^unlinked-nodes: 1 node .*: a$/)
   await reconnect('a')
   await pass(1_000)

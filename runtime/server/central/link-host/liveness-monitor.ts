@@ -369,7 +369,10 @@ export class LivenessMonitor {
   #withUnlinkedSeq(change: LivenessChange): LivenessChange {
     const { node, to } = change
     if (to === 'alive' || to === 'suspect' || this.#options.linkOf(node) !== undefined) return change
-    return { ...change, unlinkedSeq: this.#evidenceOf(node).unlinkedSeq ?? this.#startedSeq }
+    const { unlinkedSeq } = this.#evidenceOf(node)
+    return unlinkedSeq === undefined
+      ? { ...change, unlinkedSeq: this.#startedSeq, isUnseen: true }
+      : { ...change, unlinkedSeq }
   }
 
   #mayDeclareFailure(): boolean {

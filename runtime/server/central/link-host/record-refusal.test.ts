@@ -18,7 +18,7 @@ async function setup(t: ExecutionContext) {
   await core.apply(declare('one'))
   const revoked = await host.token('web')
   await core.submit(ADMIN, 'revoke-token', { id: revoked })
-  const reconciler = new AlertReconciler({ leader, logger: silentLogger, targets: [], clearReasons: {} })
+  const reconciler = new AlertReconciler({ leader, logger: silentLogger, targets: [] })
   let conditions = refusedTokens(clock)
   return {
     host,

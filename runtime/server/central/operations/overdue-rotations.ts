@@ -48,7 +48,6 @@ export function overdueRotations(
   }
   return {
     kind: KIND,
-    clearReason: 'a named value was rotated or removed, or its schema has changed',
     evaluate(view) {
       if (!isReading) {
         isReading = true

@@ -77,7 +77,6 @@ function watchBackup(options: OperationsOptions, metrics: Metrics): LocalConditi
   })
   return {
     kind: 'old-backup',
-    clearReason: 'the last known backup is no longer overdue',
     evaluate() {
       const atMs = lastBackupMs(dataDir)
       if (atMs === undefined || clock.wallMs() - atMs <= backupAgeMsMax) return []
@@ -120,7 +119,6 @@ function watchCertificates(
   })
   return {
     kind: 'expiring-certificate',
-    clearReason: 'no TLS certificate is close to expiry',
     evaluate() {
       const { withinMs, withinShare } = CERTIFICATE_EXPIRY
       const first = byExpiry().find(
@@ -144,7 +142,6 @@ function watchDisk(readSpace: () => DiskSpace | undefined, metrics: Metrics): Lo
   })
   return {
     kind: 'low-disk',
-    clearReason: 'the leader has enough free disk space',
     evaluate() {
       const space = readSpace()
       if (space === undefined) return undefined
@@ -168,7 +165,6 @@ function watchHeap(metrics: Metrics): LocalCondition {
   })
   return {
     kind: 'low-memory',
-    clearReason: 'the leader has enough free heap',
     evaluate() {
       const { liveBytes, limitBytes } = heapUse()
       if (liveBytes < HEAP_FULL.clearsAt * limitBytes) return []

@@ -99,6 +99,7 @@ export function processViews(subscription: SubscriptionContext): readonly Proces
       wrapper: _wrapper,
       container: _container,
       stopping: _stopping,
+      exited: _exited,
       loads: _loads,
       withoutCommand: _withoutCommand,
       unprobed: _unprobed,

@@ -8,7 +8,15 @@ import { submitPlain, type WritesContext, isAuthorized } from './writes-context.
 
 type NodeWrites = Pick<
   ControlWrites,
-  'drainNode' | 'undrainNode' | 'forgetProcess' | 'removeNode' | 'freeze' | 'thaw' | 'announce' | 'barrier'
+  | 'drainNode'
+  | 'undrainNode'
+  | 'forgetProcess'
+  | 'forgetLostNodes'
+  | 'removeNode'
+  | 'freeze'
+  | 'thaw'
+  | 'announce'
+  | 'barrier'
 >
 
 const SYSTEM: Caller = { principal: 'system', scopes: ['admin'] }
@@ -40,6 +48,9 @@ export function nodeWrites(context: WritesContext): NodeWrites {
         ...(group !== undefined && { group }),
       })
       return context.reads.node(name)
+    },
+    async forgetLostNodes(group, caller) {
+      await submitPlain(context, caller, 'forget-lost', { group })
     },
     async removeNode(name, caller) {
       // A retry with an idempotency key succeeds. Without a key, a removed node is not found.
