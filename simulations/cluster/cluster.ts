@@ -155,6 +155,7 @@ export class Cluster {
     this.machines.get(machineName)?.powerOff()
     const machine = this.machine(machineName)
     const agent = new SimulatedAgent(this.network, machine, tokens, node.name, this.gossip)
+    agent.isContainer = node.isContainer === true
     this.agents.set(machineName, agent)
     agent.start()
     this.addProcesses(node, machine)

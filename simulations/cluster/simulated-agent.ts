@@ -25,6 +25,8 @@ export class SimulatedAgent {
   #running: RunningAgent | undefined
   /** The error that made the last run exit. */
   failure: unknown
+  /** As in `NodePlan`. It takes effect at the next start. */
+  isContainer = false
 
   /**
    * `node` is the requested node name. `key`, if set, makes the simulated transport authenticate the agent's links
@@ -99,6 +101,7 @@ export class SimulatedAgent {
         tokens: this.#tokens,
         name: this.#node,
         labels: {},
+        isContainer: this.isContainer,
         socketPath: SOCKET_PATH,
         version: 'simulated',
         transport,

@@ -111,6 +111,8 @@ export interface NodePlan {
   readonly laterLabels?: Override['where']
   /** The node joins with an ephemeral token, as a pod does. */
   readonly isEphemeral?: true
+  /** Its agent serves one program, as under `konor run --join`. */
+  readonly isContainer?: true
   readonly processes: readonly ProcessPlan[]
 }
 

@@ -122,5 +122,5 @@ export class AlertChecker {
 }
 
 function isAbout({ subject }: AlertView, group: string): boolean {
-  return subject === `group/${group}` || subject.startsWith(`rollout/${group}/`)
+  return subject === `group/${group}`
 }

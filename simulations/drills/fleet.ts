@@ -16,6 +16,8 @@ export class Fleet {
   readonly ended = new Set<string>()
   /** Machines that are out of order. Ordinary events neither use nor repair them. */
   readonly broken = new Set<string>()
+  /** Machines that are being shut down. */
+  readonly stopping = new Set<string>()
   readonly #plans: Map<string, NodePlan>
 
   constructor(cluster: Cluster, group: string) {
@@ -64,10 +66,13 @@ export class Fleet {
   /** Stops the processes and then the agent, which leaves gracefully. */
   async shutDown(name: string): Promise<void> {
     const { processes, agents, admin } = this.cluster
+    this.stopping.add(name)
+    agents.get(name)?.running?.container?.endsCleanly('stopped')
     for (const process of processes.values()) if (process.machine.name === name) await process.stop()
     await agents.get(name)?.stop()
     await admin.wait(SHUTDOWN_MS)
     this.cluster.losePower(name)
+    this.stopping.delete(name)
   }
 
   /** Powers a machine on, and starts its agent and its services. */

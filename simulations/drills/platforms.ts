@@ -17,7 +17,8 @@ export const PLATFORM_EVENTS = {
   pods: ['pod-deploy', 'autoscaling', 'spot-loss', 'recycling', 'stopped-service', 'failover'],
   'daemon-set': ['pod-move', 'deploy-in-place', 'patch-reboot', 'failover'],
 } as const satisfies Readonly<Record<string, readonly OrdinaryEvent[]>>
-export type Platform = keyof typeof PLATFORM_EVENTS
+/** `containers` are ephemeral nodes of `konor run --join`. They need the `Orchestrator` of the benchmark `noise`. */
+export type Platform = keyof typeof PLATFORM_EVENTS | 'containers'
 
 const REQUESTS_PER_SECOND = 10
 const NODES_PER_WORKER = 10
@@ -32,8 +33,12 @@ export function platformNodes(platform: Platform, group: string, count: number, 
     name: `${prefix}${index + 1}`,
     groups: [group],
     labels: { zone: `z${(index % ZONES) + 1}` },
-    processes: index >= count ? [] : [service, ...(index % NODES_PER_WORKER === 2 ? [worker] : [])],
+    processes:
+      index >= count
+        ? []
+        : [service, ...(index % NODES_PER_WORKER === 2 && platform !== 'containers' ? [worker] : [])],
     ...(platform === 'pods' && { isEphemeral: true }),
+    ...(platform === 'containers' && { isEphemeral: true, isContainer: true }),
   }))
 }
 

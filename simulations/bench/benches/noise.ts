@@ -47,7 +47,7 @@ export const noiseBench: Bench = {
         goals: [{ of: 'value', atMost: 3 }],
       },
       {
-        name: 'harmful controls that stop or page',
+        name: 'harmful controls that stop the change, or page until they end',
         unit: '%',
         ours: { value: (100 * caughtCount) / caught.length },
         note: `${caughtCount} of ${caught.length}`,

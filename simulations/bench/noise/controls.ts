@@ -3,14 +3,19 @@
 import { type LoadEffect, warmUpFactor } from '../../cluster/varied-traffic.ts'
 import { afflict, type Symptom } from '../../company/symptoms.ts'
 import type { Range } from '../../drills/traffic-events.ts'
+import { OUTAGE_CONTROLS } from './outage-controls.ts'
 import { ROUTE_CONTROLS } from './route-controls.ts'
-import { CHANGE, type Phase, type Script } from './scene.ts'
+import { CHANGE, onPlatforms, type Phase, type Scene, type Script } from './scene.ts'
 import { TOKEN_CONTROLS } from './token-controls.ts'
 
 /** Harm that begins with the write must stop the change. Any other harm must page. */
 export interface Control extends Script {
   /** The harm begins with the write, but may show only after the commit. It must then page. */
   readonly isLate?: true
+  /** The remaining nodes serve every user, so the page may end after five minutes. */
+  readonly hasSurvivors?: true
+  /** Ends the harm after its page, and resolves when the service works again. The page must then end. */
+  readonly repair?: (scene: Scene) => Promise<unknown>
 }
 
 function processHarm(name: string, symptom: Symptom, afterS: Range = [2, 40]): Control {
@@ -33,8 +38,7 @@ function requestHarm(name: string, effect: LoadEffect, phases?: readonly Phase[]
 /** Only bakes judge routes, durations and named work with a rollback. None of these pages. */
 const BAKE: readonly Phase[] = ['bake']
 
-export const CONTROLS: readonly Control[] = [
-  ...ROUTE_CONTROLS,
+const HARMS: readonly Control[] = [
   requestHarm('wrong-signing-key', ({ perSecond, refusalsPerSecond }) => ({
     perSecond: 0.1 * perSecond,
     refusalsPerSecond: refusalsPerSecond + 0.9 * perSecond,
@@ -58,19 +62,11 @@ export const CONTROLS: readonly Control[] = [
     BAKE,
   ),
   requestHarm('no-traffic', () => ({ perSecond: 0, refusalsPerSecond: 0, workPerSecond: 0 }), BAKE),
-  {
-    name: 'all-hosts-lost',
-    nodes: [1, 5],
-    play({ fleet, nodes }) {
-      for (const node of nodes) fleet.terminate(node)
-    },
-  },
-  {
-    name: 'half-of-the-hosts-lost',
-    nodes: [4, 4],
-    play({ fleet, nodes }) {
-      for (const node of nodes.slice(0, 2)) fleet.terminate(node)
-    },
-  },
+  ...ROUTE_CONTROLS,
+  ...OUTAGE_CONTROLS,
   ...TOKEN_CONTROLS,
 ]
+
+export const CONTROLS: readonly Control[] = HARMS.flatMap(one =>
+  onPlatforms(['hosts', 'pods', 'containers'], one),
+)

@@ -6,7 +6,7 @@ import { type OrdinaryEvent, OrdinaryEvents } from '../../drills/ordinary-events
 import { type Platform, SERVICE } from '../../drills/platforms.ts'
 import { affectLoad, playTrafficEvent, type Range, TRAFFIC_EVENT_NAMES } from '../../drills/traffic-events.ts'
 import { Injector } from '../../faults/injector.ts'
-import type { Scene, Script } from './scene.ts'
+import { onPlatforms, type Scene, type Script } from './scene.ts'
 
 /** In these classes, a harmless change looks like a harmful one, so its result counts toward no target. */
 export const SEPARATE_CLASSES = [
@@ -26,10 +26,10 @@ export interface NoiseEvent extends Script {
 const FLEET_EVENT_SPEED = 6
 const NO_TRAFFIC = { perSecond: 0, refusalsPerSecond: 0, workPerSecond: 0 } as const
 
-function fleetEvent(name: OrdinaryEvent, platform: Platform): NoiseEvent {
+function fleetEvent(name: OrdinaryEvent, platform?: Platform): NoiseEvent {
   return {
     name,
-    platform,
+    ...(platform && { platform }),
     async play(scene) {
       const events = new OrdinaryEvents(scene.fleet, new Injector(scene.stage.cluster), FLEET_EVENT_SPEED)
       events.start([name])
@@ -137,10 +137,57 @@ const PROCESS_EVENTS: readonly NoiseEvent[] = [
   },
 ]
 
+/** These run on pods with a sidecar, and on containers of `konor run --join`. */
+const EPHEMERAL_EVENTS: readonly NoiseEvent[] = [
+  fleetEvent('pod-deploy'),
+  fleetEvent('autoscaling'),
+  fleetEvent('spot-loss'),
+  {
+    name: 'scale-to-zero',
+    users: 'stopped',
+    async play(scene) {
+      const { fleet, nodes } = scene
+      await Promise.all(nodes.map(node => fleet.evict(node)))
+      await scene.waitMinutes([10, 30])
+      for (const like of nodes) await fleet.add({ like })
+    },
+  },
+  {
+    name: 'lost-pod-of-two',
+    nodes: [2, 2],
+    async play(scene) {
+      const like = scene.random.pick(scene.nodes)
+      scene.fleet.terminate(like)
+      await scene.waitMinutes([3, 9])
+      await scene.fleet.add({ like })
+    },
+  },
+  {
+    name: 'deploys-that-kill',
+    async play(scene) {
+      for (let deploy = 0; deploy < 2; deploy++) {
+        const { fleet, nodes } = scene
+        for (const like of nodes) await fleet.add({ like })
+        await scene.waitSeconds([20, 60])
+        for (const node of nodes) fleet.terminate(node)
+        await scene.waitMinutes([4, 10])
+      }
+    },
+    phases: ['rest', 'commit'],
+  },
+  {
+    name: 'scale-down-with-one-kill',
+    async play(scene) {
+      const [, killed = '', ...stopped] = scene.nodes
+      await Promise.all(stopped.map(node => scene.fleet.evict(node)))
+      await scene.waitSeconds([0, 30])
+      scene.fleet.terminate(killed)
+    },
+    phases: ['rest', 'commit'],
+  },
+]
+
 const NODE_EVENTS: readonly NoiseEvent[] = [
-  fleetEvent('pod-deploy', 'pods'),
-  fleetEvent('autoscaling', 'pods'),
-  fleetEvent('spot-loss', 'pods'),
   fleetEvent('patch-reboot', 'hosts'),
   fleetEvent('failover', 'hosts'),
   {
@@ -163,17 +210,6 @@ const NODE_EVENTS: readonly NoiseEvent[] = [
       const pod = await scene.addStartingPod(scene.random.pick(scene.nodes))
       await scene.waitMinutes([5, 25])
       await scene.fleet.evict(pod)
-    },
-  },
-  {
-    name: 'scale-to-zero',
-    platform: 'pods',
-    users: 'stopped',
-    async play(scene) {
-      const { fleet, nodes } = scene
-      await Promise.all(nodes.map(node => fleet.evict(node)))
-      await scene.waitMinutes([10, 30])
-      for (const like of nodes) await fleet.add({ like })
     },
   },
   {
@@ -253,6 +289,7 @@ const SEPARATE_EVENTS: readonly NoiseEvent[] = [
 export const NOISE_EVENTS: readonly NoiseEvent[] = [
   ...REQUEST_EVENTS,
   ...PROCESS_EVENTS,
+  ...EPHEMERAL_EVENTS.flatMap(one => onPlatforms(['pods', 'containers'], one)),
   ...NODE_EVENTS,
   ...SEPARATE_EVENTS,
 ]

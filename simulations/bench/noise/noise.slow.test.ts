@@ -19,6 +19,7 @@ for (const [name, phase] of [
   ['rename', 'bake'],
   ['weekend-stop', 'rest'],
   ['lost-host-of-two', 'commit'],
+  ['deploys-that-kill-on-containers', 'rest'],
 ] as const)
   test.serial(`no page comes, and the change succeeds: ${name} ${phase}`, async t => {
     const { page, problem } = await runEvent(named(NOISE_EVENTS, name), phase, SEED)
@@ -29,9 +30,13 @@ for (const [name, phase] of [
   ['wrong-signing-key', 'commit'],
   ['clean-exit', 'commit'],
   ['slow-after-warm-up', 'bake'],
-  ['all-hosts-lost', 'bake'],
   ['refused-route', 'bake'],
   ['rotated-password', 'bake'],
+  ['all-nodes-lost', 'bake'],
+  ['all-nodes-lost-on-pods', 'rest'],
+  ['clean-exit-on-containers', 'commit'],
+  ['crash-loop-at-rest-on-containers', 'rest'],
+  ['exit-loop-at-rest', 'rest'],
 ] as const)
   test.serial(`harm stops the change or pages: ${name} ${phase}`, async t => {
     t.is((await runControl(named(CONTROLS, name), phase, SEED)).miss, undefined)

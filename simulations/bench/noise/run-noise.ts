@@ -25,6 +25,11 @@ const PAUSE_S_MAX = 10 * 60
 /** A late page still belongs to the event. */
 const AFTERMATH_S = 3 * 60
 const PAGE_S_MAX = 10 * 60
+/** A page must stay for this long while its harm goes on. It may clear briefly for a new text. */
+const PAGE_STAYS_S = { whole: 10 * 60, withSurvivors: 3 * 60 }
+const PAGE_GAP_S_MAX = 30
+/** A page ends within this time after the service works again. */
+const RECOVERY_S_MAX = 2 * 60
 
 export interface EventResult extends Pick<IncidentResult, 'traceLines'> {
   /** The first page. */
@@ -36,7 +41,7 @@ export interface EventResult extends Pick<IncidentResult, 'traceLines'> {
 }
 
 export interface ControlResult extends Pick<IncidentResult, 'traceLines'> {
-  /** Undefined if the harm stopped the change, or paged. */
+  /** Undefined if the harm stopped the change, or paged until it ended. */
   readonly miss: string | undefined
 }
 
@@ -71,9 +76,25 @@ export async function runControl(control: Control, phase: Phase, seed: number): 
       if (control.isLate !== true) return void (miss = `the job is ${state}`)
     }
     await scene.stage.wait(PAGE_S_MAX, () => watch.page !== undefined)
-    if (watch.page === undefined) miss = 'no page came'
+    miss = watch.page === undefined ? 'no page came' : await followPage(control, scene, watch)
   })
   return { miss, traceLines }
+}
+
+/** Returns what is wrong with the end of a page. */
+async function followPage(control: Control, scene: Scene, watch: Watch): Promise<string | undefined> {
+  const { stage } = scene
+  let gapS = 0
+  await stage.wait(PAGE_STAYS_S[control.hasSurvivors ? 'withSurvivors' : 'whole'], () => {
+    gapS = watch.isPaging ? 0 : gapS + 1
+    return gapS > PAGE_GAP_S_MAX
+  })
+  if (gapS > PAGE_GAP_S_MAX) return 'the page ended before the harm'
+  if (control.repair === undefined) return undefined
+  await control.repair(scene)
+  stage.step('the repair')
+  await stage.wait(RECOVERY_S_MAX, () => !watch.isPaging)
+  return watch.isPaging ? 'the page outlasted the harm' : undefined
 }
 
 /** Writes the change, and waits for the moment at which the script begins. */
@@ -128,6 +149,7 @@ function topologyOf(
 class Watch {
   readonly #stage: IncidentStage
   page: string | undefined
+  isPaging = false
   job: JobView | undefined
 
   constructor(stage: IncidentStage) {
@@ -149,6 +171,7 @@ class Watch {
     const { items = [] } = control?.alerts({ limit: 100 }, { state: 'raised' }) ?? {}
     const page = items.find(({ severity }) => severity === 'critical')
     this.page ??= page && `${page.kind}: ${page.summary}`
+    if (control) this.isPaging = page !== undefined
     if (control && this.job && this.job.finishedAt === undefined) this.job = control.job(this.job.id)
     cluster.world.after(POLL_MS, () => this.#poll(cluster))
   }

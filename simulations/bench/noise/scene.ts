@@ -5,6 +5,7 @@ import type { Fleet } from '../../drills/fleet.ts'
 import type { IncidentStage } from '../../drills/incidents/incident-stage.ts'
 import { type Platform, SERVICE } from '../../drills/platforms.ts'
 import { affectLoad, between, type Range } from '../../drills/traffic-events.ts'
+import { Orchestrator } from './orchestrator.ts'
 
 export const PHASES = ['rest', 'bake', 'commit'] as const
 /** When an event begins: long after the change, in one of its bakes, or soon after its commit. */
@@ -29,18 +30,30 @@ export interface Script {
   readonly play: (scene: Scene) => unknown
 }
 
+/** Returns the script for each of these platforms. One that names its platform keeps it. */
+export function onPlatforms<One extends Script>(platforms: readonly Platform[], script: One): readonly One[] {
+  if (script.platform !== undefined) return [script]
+  return platforms.map(platform => ({
+    ...script,
+    platform,
+    name: platform === platforms[0] ? script.name : `${script.name}-on-${platform}`,
+  }))
+}
+
 /** What a script can do. Every range is drawn from the run's seed. */
 export class Scene {
   readonly stage: IncidentStage
   readonly fleet: Fleet
   readonly random: SeededRandom
   readonly phase: Phase
+  readonly orchestrator: Orchestrator
 
   constructor(stage: IncidentStage, phase: Phase) {
     this.stage = stage
     this.fleet = stage.fleet
     this.random = stage.cluster.world.random('script')
     this.phase = phase
+    this.orchestrator = new Orchestrator(stage.fleet)
   }
 
   get nodes(): readonly string[] {
