@@ -7,7 +7,7 @@
  * `repeats`. Three more work, so `lost` is 0 again. The leader then settles the record, and the group drops it.
  */
 import { type EndCause, type NodeEnd, SHORT_RUN_MAX_MS } from '../domain/node-end.ts'
-import { LOOP_CRASHES, LOOP_GAP_MAX_MS, START_MAX_MS } from '../domain/process-health.ts'
+import { LOOP_CRASHES, LOOP_GAP_MAX_MS, recoveryMs, START_MAX_MS } from '../domain/process-health.ts'
 import type { Revision } from '../domain/revision.ts'
 
 /** Maximum number of services with a record. The oldest is dropped first. */
@@ -69,11 +69,26 @@ export function withEnd(
 ): readonly Vacancies[] {
   const { process, cause, runMs } = end
   const before = all.find(one => one.process === process)
-  const known = before ?? { process, lost: 0, exited: 0, stopped: 0, changedMs: wallMs }
+  const known = (before && withoutEndedLoop(before, end, wallMs)) ?? {
+    process,
+    lost: 0,
+    exited: 0,
+    stopped: 0,
+    changedMs: wallMs,
+  }
   const opened = runMs === undefined ? known : withPlaceOpened(known, cause, runMs, wallMs)
   const isCounted = cause !== 'stopped' && (cause !== 'exited' || opened.hasRunLong || end.after)
   const next = isCounted ? { ...opened, streak: streakAfter(opened, end, size, wallMs) } : opened
   return [next, ...all.filter(one => one !== before)].slice(0, SERVICES_MAX)
+}
+
+/** A successor that has recovered and ends cleanly proves that the loop is over. The next node is no part of it. */
+function withoutEndedLoop(before: Vacancies, { cause, runMs = 0 }: NodeEnd, wallMs: number): Vacancies {
+  const { streak, ...rest } = before
+  if (streak === undefined || streak.isUnstarted || streak.repeats < streak.places) return before
+  const isClean = cause === 'stopped' || (cause === 'exited' && runMs > SHORT_RUN_MAX_MS)
+  const hasRecovered = Math.min(runMs, wallMs - streak.last.atMs) >= recoveryMs(streak.runMs)
+  return isClean && hasRecovered && rest.lost + rest.exited === 0 ? rest : before
 }
 
 function withPlaceOpened(before: Vacancies, cause: EndCause, runMs: number, wallMs: number): Vacancies {

@@ -19,6 +19,8 @@ import { changeBefore, EXIT_REASONS, followsMitigation, type GroupFacts } from '
 
 /** The remaining nodes are enough once they have served without failures for this long. */
 const SURVIVAL_MS = 5 * 60_000
+/** In a group that lists no services, a name that stays away for this long was a script, or is retired. */
+const RETIRED_AFTER_MS = 60 * 60_000
 const LOST = 'its pod or container was killed or cut off'
 
 type At = Evaluation & GroupFacts
@@ -99,8 +101,9 @@ function harmOf(at: At, vacancies: Vacancies, streak: Streak, isDown: boolean): 
   const isLoop = streak.repeats >= repeatsOfLoop(cause) * places
   const exitsHarm = change !== undefined || (isLoop && !mayExit)
   const faulty = lost + (exitsHarm ? exited : 0)
-  // Nothing proves that the stopped nodes were meant to stay away if their successors fail, or if no central saw them go.
-  const isStuck = (streak.isUnstarted && (!isExit || exitsHarm)) || (cause === 'unseen' && isDown)
+  // The stopped nodes may still be needed if their successors fail, or if no central saw the last one go.
+  const isLastUnseen = cause === 'unseen' && streak.last.atMs >= vacancies.changedMs
+  const isStuck = (streak.isUnstarted && (!isExit || exitsHarm)) || (isLastUnseen && isDown)
   const open = isStuck ? Math.max(1, faulty, isDown ? stopped : 0) : faulty
   const shared = describe(at, process, streak, isExit ? change : undefined, isLoop)
   const isLasting =
@@ -163,9 +166,10 @@ export function settlementsOf(
     const { process, changedMs, streak } = vacancies
     // A platform waits up to five minutes before it repeats a failed start.
     const quietMs = streak?.isUnstarted ? LOOP_GAP_MAX_MS : SURVIVAL_MS
-    if (wallMs - (streak?.last.atMs ?? changedMs) < quietMs || settled(vacancies, wallMs) === vacancies)
-      return []
-    const isRetired = group.processes?.includes(process) === false || streak === undefined
+    const ageMs = wallMs - (streak?.last.atMs ?? changedMs)
+    if (ageMs < quietMs || settled(vacancies, wallMs) === vacancies) return []
+    const isRetired =
+      !(group.processes?.includes(process) ?? ageMs < RETIRED_AFTER_MS) || streak === undefined
     const others = isRetired ? members.filter(one => !one.offline) : liveOf(members, vacancies)
     const haveServed =
       others.some(({ stay }) => !stay || wallMs - (stay.workedMs ?? Infinity) >= SURVIVAL_MS) &&

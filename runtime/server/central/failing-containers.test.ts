@@ -239,3 +239,51 @@ test('containers that ended while central was down page only if none is left', a
   await pass(90)
   t.truthy(page())
 })
+
+test('a scale to zero pages no one after a deploy that central did not see', async t => {
+  const { core, slots, report, start, pass, page } = await setup(t)
+  const changes = slots.map(node => ({ node, to: 'offline', isUnseen: true }) as const)
+  await start()
+  await core.submit(SYSTEM, 'liveness', { changes })
+  await pass(120)
+  await report(slots, { stopping: true })
+  await core.liveness('left', ...slots)
+  await pass(120)
+  t.is(page(), undefined)
+})
+
+for (const [title, fault, end] of [
+  ['a deploy', CRASHED, { stopping: true }],
+  ['an exit after a long run', { stopping: true, exited: true }, { stopping: true, exited: true }],
+] as const)
+  test(`${title} does not revive the page for a loop that has ended`, async t => {
+    const { core, slots, report, start, pass, page } = await setup(t)
+    const replace = async (fields: Partial<ProcessReport>) => {
+      await report(slots, fields)
+      await core.liveness('left', ...slots)
+      await start()
+      await pass(20)
+    }
+    await pass(60)
+    for (let run = 0; run < 4; run++) await replace(fault)
+    t.truthy(page())
+    await pass(180)
+    t.is(page(), undefined)
+    await replace(end)
+    t.is(page(), undefined)
+  })
+
+test('a crashed one-off container leaves no lasting alert in a group that lists no services', async t => {
+  const { core, slots, report, pass, raised } = await setup(t)
+  await core.apply(manifests('Group web { sets: [/a], policy: eventual }'))
+  await report(slots)
+  await core.join('web', 'job')
+  await report(['job'], { process: 'migrate' })
+  await report(['job'], { ...CRASHED, process: 'migrate' })
+  await core.liveness('left', 'job')
+  await pass(50 * 60)
+  t.deepEqual(raised(), ['unhealthy-nodes group/web'])
+  await pass(11 * 60)
+  t.deepEqual(raised(), [])
+  t.is(core.group('web').vacancies, undefined)
+})
