@@ -262,7 +262,7 @@ export type GroupEvent =
   /** Harm appeared after the end of the revision's rollout. */
   | { readonly type: 'HARMED'; readonly revision: Revision; readonly basis: LaterHarm }
   /** The main service of a pod or container has begun to work, or that node has ended. */
-  | { readonly type: 'NODE_WORKS'; readonly process: string }
+  | { readonly type: 'NODE_WORKS'; readonly process: string; readonly wasCutOff?: true }
   | { readonly type: 'NODE_ENDED'; readonly end: NodeEnd }
   | { readonly type: 'VACANCIES_SETTLED'; readonly process: string }
   | { readonly type: 'FORGET_VACANCIES' }

@@ -15,8 +15,8 @@ export const factUpdates = {
   recordBusyTimes: ({ busyTimes = [] }: GroupContext, { times }: On<GroupEvent, 'WAS_BUSY'>) => ({
     busyTimes: withBusyTimes(busyTimes, times),
   }),
-  closeVacancy: ({ vacancies, nodes }: GroupContext, { process }: On<GroupEvent, 'NODE_WORKS'>) =>
-    vacancies === undefined ? {} : { vacancies: withWorkingNode(vacancies, process, nodes) },
+  closeVacancy: ({ vacancies, nodes }: GroupContext, event: On<GroupEvent, 'NODE_WORKS'>) =>
+    vacancies === undefined ? {} : { vacancies: withWorkingNode(vacancies, event, nodes) },
   recordNodeEnd: ({ vacancies, nodes }: GroupContext, { end, at }: On<GroupEvent, 'NODE_ENDED'>) => ({
     vacancies: withEnd(vacancies, end, nodes, at.wallMs),
   }),

@@ -158,20 +158,21 @@ function goesOn(streak: Streak, wallMs: number): boolean {
   return isLoop || wallMs - streak.sinceMs < 2 * LOOP_GAP_MAX_MS
 }
 
-/** A node has begun to work. It closes the place that matters most. */
+/** A node has begun to work. It closes the place that matters most. Nodes that were only cut off are no loop. */
 export function withWorkingNode(
   all: readonly Vacancies[] | undefined,
-  process: string,
+  { process, wasCutOff }: { readonly process: string; readonly wasCutOff?: true },
   size: number,
 ): readonly Vacancies[] | undefined {
-  return updated(all, process, before => {
-    const { lost, exited, stopped, streak } = before
+  return updated(all, process, ({ streak, ...before }) => {
+    const { lost, exited, stopped } = before
+    const hasHealed = wasCutOff && lost === 1 && exited === 0 && streak?.last.cause === 'lost'
     const field = lost > 0 ? 'lost' : exited > 0 ? 'exited' : 'stopped'
     const fresh = Math.min(size, (streak?.fresh ?? 0) + Number(field === 'stopped'))
     return {
       ...before,
       [field]: Math.max(0, { lost, exited, stopped }[field] - 1),
-      ...(streak && { streak: { ...streak, fresh, isUnstarted: false } }),
+      ...(streak && !hasHealed && { streak: { ...streak, fresh, isUnstarted: false } }),
     }
   })
 }

@@ -50,10 +50,14 @@ export function stayAfterReport(
   const fresh = process === undefined ? undefined : { process, ...(container !== undefined && { container }) }
   const stay: StayChange['stay'] = goesOn ? before.stay : fresh
   if (!stay || stay.workedMs !== undefined) return { stay, events }
-  if (!services.some(one => one.process === stay.process && worksNow(one))) return { stay, events }
+  const main = services.find(one => one.process === stay.process && worksNow(one))
+  if (main === undefined) return { stay, events }
+  const isSame = (one: ProcessReport): boolean =>
+    one.instance === main.instance && one.container === main.container && worksNow(one)
+  const wasCutOff = before.stay === null && before.known?.some(isSame)
   return {
     stay: { ...stay, workedMs: wallMs },
-    events: [...events, { type: 'NODE_WORKS', process: stay.process }],
+    events: [...events, { type: 'NODE_WORKS', process: stay.process, ...(wasCutOff && { wasCutOff }) }],
   }
 }
 

@@ -287,3 +287,17 @@ test('a crashed one-off container leaves no lasting alert in a group that lists 
   t.deepEqual(raised(), [])
   t.is(core.group('web').vacancies, undefined)
 })
+
+test('containers that are cut off repeatedly are no crash loop', async t => {
+  const { core, slots, report, pass, page } = await setup(t)
+  for (let partition = 0; partition < 3; partition++) {
+    await core.liveness('offline', ...slots)
+    await pass(90)
+    t.truthy(page())
+    await core.liveness('alive', ...slots)
+    await report(slots)
+    await pass(20)
+    t.is(page(), undefined)
+    await pass(200)
+  }
+})
