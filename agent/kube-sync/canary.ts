@@ -7,6 +7,7 @@ import { CanaryRequests } from './canary-requests.ts'
 import { CANARY_LABEL, canaryLabelOf, canaryPodOf, templateOf, whyNoExtraPod } from './canary-template.ts'
 import { type Binding, type CanarySettings, type Copy, refusal } from './copies.ts'
 import { CopyLineage } from './copy-lineage.ts'
+import { isUnschedulable, reportSkip } from './default-canary.ts'
 import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
 import { isLive, isReady } from './pod-failures.ts'
 import { endpointOf, scrapeWith } from './pod-scrape.ts'
@@ -15,6 +16,8 @@ import { type Blocker, isPodOf } from './workloads.ts'
 
 /** A node may refuse each new pod at once, and a full quota refuses each request. */
 const CREATE_EVERY_MS = 10_000
+/** A cluster autoscaler may still add a node for a default canary. */
+const SKIP_AFTER_MS = 60_000
 /** The wait for the first responses gets this share of the spare time. The rolling update needs the rest. */
 const ANSWERS_SHARE = 1 / 3
 
@@ -47,7 +50,7 @@ interface Watch {
 /** Creates, judges and deletes the canary pod of one binding. */
 export class Canary {
   readonly binding: Binding
-  readonly #settings: CanarySettings
+  readonly settings: CanarySettings
   readonly #ports: SyncPorts
   readonly #namespace: NamespaceApi
   readonly #label: string
@@ -55,10 +58,12 @@ export class Canary {
   #watch: Watch | undefined
   #creation: { readonly name: string; readonly untilMs: number; readonly why: string } | undefined
   #sweepProblem: string | undefined
+  /** Since when a trial has had no pod on a node. */
+  #unplaced: { readonly terms: TrialTerms; readonly sinceMs: number } | undefined
 
   constructor(binding: Binding, settings: CanarySettings, ports: SyncPorts) {
     this.binding = binding
-    this.#settings = settings
+    this.settings = settings
     this.#ports = ports
     this.#namespace = new NamespaceApi(binding.namespace, ports.api)
     this.#label = canaryLabelOf(binding)
@@ -67,20 +72,30 @@ export class Canary {
 
   /** Returns why the next trial would be refused, and whether it would count requests. */
   async preview(): Promise<{ readonly problem: string | undefined; readonly countsRequests: boolean }> {
-    const [deployment] = await this.#namespace.named('Deployment', this.#settings.deployment)
+    const [deployment] = await this.#namespace.named('Deployment', this.settings.deployment)
     const problem = this.#problemOf(deployment)
     const isRunnable =
       deployment !== undefined && problem === undefined && deployment.spec?.['replicas'] !== 0
     return {
       problem,
-      countsRequests: isRunnable && endpointOf(templateOf(deployment), this.#settings.scrape) !== undefined,
+      countsRequests: isRunnable && endpointOf(templateOf(deployment), this.settings.scrape) !== undefined,
     }
+  }
+
+  get #isDefault(): boolean {
+    return this.binding.defaultCanary !== undefined
+  }
+
+  /** Nobody asked for a default canary, so one that cannot start must not stop a change. */
+  async #refuse(why: string): Promise<Clearance> {
+    if (!this.#isDefault) throw refusal(why)
+    return { warnings: [await reportSkip(this.binding, this.#ports, why)] }
   }
 
   #problemOf(deployment: KubeObject | undefined): string | undefined {
     const { configMap, secret = '' } = this.binding
-    const text = (why: string): string =>
-      `no canary pod can run, because ${this.#deployment} ${why}: change or remove canary in the binding`
+    const advice = this.#isDefault ? '' : ': change or remove canary in the binding'
+    const text = (why: string): string => `no canary pod can run, because ${this.#deployment} ${why}${advice}`
     if (deployment === undefined) return text('does not exist')
     const isBound =
       uses(deployment, { kind: 'ConfigMap', original: configMap }) ||
@@ -89,19 +104,19 @@ export class Canary {
     return why && text(why)
   }
 
-  /** Makes one pass of a trial. Throws `KONOR_KUBE_REFUSED` if the binding does not allow a canary. */
+  /** Makes one pass of a trial. Throws `KONOR_KUBE_REFUSED` if a canary that the binding names cannot run. */
   async pass(terms: TrialTerms, staged: StagedCopies): Promise<Blocker | Clearance> {
     const { revision, deadlineMs = Infinity } = terms
-    const { forMs } = this.#settings
-    const [deployment] = await this.#namespace.named('Deployment', this.#settings.deployment)
+    const { forMs } = this.settings
+    const [deployment] = await this.#namespace.named('Deployment', this.settings.deployment)
     if (deployment?.spec?.['replicas'] === 0)
       return { warnings: [`no canary pod ran, because ${this.#deployment} has no replicas`] }
     const problem = this.#problemOf(deployment)
-    if (deployment === undefined || problem !== undefined) throw refusal(problem ?? '')
+    if (deployment === undefined || problem !== undefined) return this.#refuse(problem ?? '')
     if (outdatedIn(deployment, staged.copies).length === 0)
       return { notes: [`${this.#deployment} needs no canary pod, because it has the values that it reads`] }
     if (forMs >= deadlineMs)
-      throw refusal(
+      return this.#refuse(
         `canary.for is ${durationText(forMs)}, but the policy leaves ${durationText(1_000 * Math.ceil(deadlineMs / 1_000))} for the canary and the update: shorten canary.for, or raise the policy's progressTimeout and any applyTimeout or silenceTimeout`,
       )
     // Its template may have an image that is not released yet.
@@ -117,6 +132,13 @@ export class Canary {
     await this.sweep(pod === undefined || isLive(pod) ? wanted.metadata.name : undefined)
     const found =
       pod === undefined ? await this.#create(wanted) : this.#judge(terms, staged, { pod, deployment, ready })
+    const nowMs = this.#ports.clock.monotonicMs()
+    if (pod !== undefined && !isUnschedulable(pod)) this.#unplaced = undefined
+    else if (this.#unplaced?.terms !== terms) this.#unplaced = { terms, sinceMs: nowMs }
+    if (this.#isDefault && 'why' in found && nowMs - (this.#unplaced?.sinceMs ?? nowMs) >= SKIP_AFTER_MS)
+      return this.#refuse(
+        `${this.#nameOf(wanted)} did not start in ${durationText(SKIP_AFTER_MS)}: ${found.why}`,
+      )
     return 'why' in found ? { ...found, why: `${this.#nameOf(wanted)}: ${found.why}` } : found
   }
 
@@ -147,7 +169,7 @@ export class Canary {
     },
   ): Blocker | Clearance {
     const { pod, deployment, ready } = seen
-    const { forMs, scrape } = this.#settings
+    const { forMs, scrape } = this.settings
     const { clock } = this.#ports
     const { uid, deletionTimestamp } = pod.metadata
     if (deletionTimestamp)
@@ -176,7 +198,7 @@ export class Canary {
 
     const { onRefusals } = mark
     const progressTimeoutMs = ANSWERS_SHARE * (deadlineMs - forMs)
-    const rules = { ...this.#settings, bakeMs: forMs, onRefusals, progressTimeoutMs }
+    const rules = { ...this.settings, bakeMs: forMs, onRefusals, progressTimeoutMs }
     watch.requests ??= new CanaryRequests(rules, scrapeWith(clock), nowMs)
     const { verdict, text, isUnjudged = false, warnings = [] } = watch.requests.finding
     if (verdict === 'failed')

@@ -22,7 +22,9 @@ export interface Binding {
   readonly secret?: string
   /** Converts keys to variable names, as `konor run` does. */
   readonly env?: boolean
-  readonly canary?: CanarySettings
+  readonly canary?: CanarySettings | undefined
+  /** Set if the binding names no Deployment. `default-canary.ts` then chooses `canary`. */
+  readonly defaultCanary?: Omit<CanarySettings, 'deployment'>
   /** The path of the ConfigSet that receives each edit of the original ConfigMap. */
   readonly follow?: string
 }

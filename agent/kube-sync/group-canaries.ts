@@ -28,19 +28,31 @@ export interface CanarySummary {
 
 /** The canaries of one group. None of its bindings gets a trial's values before all of them have passed. */
 export class GroupCanaries {
-  readonly #canaries: readonly Canary[]
+  readonly #bindings: readonly Binding[]
+  readonly #ports: SyncPorts
+  /** Also has those that are no longer chosen, because their pods may remain. */
+  readonly #known = new Map<Binding, Canary>()
   /** A canary pod gets the copies of every binding in its namespace. */
   readonly #stagers: ReadonlyMap<Binding, BindingSync>
   #previews: readonly Awaited<ReturnType<Canary['preview']>>[] = []
 
   /** @param ports Its `api` must not cache, because a pass reads what it has written. */
   constructor(bindings: readonly Binding[], ports: SyncPorts) {
-    this.#canaries = bindings.flatMap(one => (one.canary ? new Canary(one, one.canary, ports) : []))
-    const staged = bindings.filter(one =>
-      this.#canaries.some(({ binding }) => binding.namespace === one.namespace),
-    )
+    this.#bindings = bindings
+    this.#ports = ports
     const quiet = { ...ports, print: (): void => undefined }
-    this.#stagers = new Map(staged.map(one => [one, new BindingSync(one, quiet)]))
+    this.#stagers = new Map(bindings.map(one => [one, new BindingSync(one, quiet)]))
+  }
+
+  /** A default canary can change between two passes. */
+  get #canaries(): readonly Canary[] {
+    return this.#bindings.flatMap(one => {
+      if (one.canary === undefined) return []
+      const known = this.#known.get(one)
+      const canary = known?.settings === one.canary ? known : new Canary(one, one.canary, this.#ports)
+      this.#known.set(one, canary)
+      return [canary]
+    })
   }
 
   /** Whether the workloads must keep their values. Other nodes can commit a revision before its canaries end. */
@@ -61,6 +73,7 @@ export class GroupCanaries {
   async #pass(trial: Trial, delivery: Delivery): Promise<Blocker | undefined> {
     const staged = new Map<string, StagedCopies>()
     for (const [{ namespace }, sync] of this.#stagers) {
+      if (!this.#canaries.some(({ binding }) => binding.namespace === namespace)) continue
       const { copies = [], targets = [] } = staged.get(namespace) ?? {}
       const own = await sync.stage(delivery)
       staged.set(namespace, { copies: [...copies, ...own.copies], targets: [...targets, ...own.targets] })
@@ -85,7 +98,7 @@ export class GroupCanaries {
 
   /** Deletes every canary pod. Never throws. */
   async sweep(): Promise<void> {
-    await Promise.all(this.#canaries.map(one => one.sweep()))
+    await Promise.all([...new Set([...this.#canaries, ...this.#known.values()])].map(one => one.sweep()))
   }
 
   /** Reads the Deployments for `summaryOf`. The bindings' own passes report a failure of the API. */

@@ -9,6 +9,7 @@ import type { Snapshot } from '../sdk/snapshot.ts'
 import { BindingSync, type Delivery, type SyncResult } from './binding-sync.ts'
 import type { Binding } from './copies.ts'
 import type { CopyLineage } from './copy-lineage.ts'
+import { DefaultCanaries } from './default-canary.ts'
 import { type FollowedSet, Follower } from './follower.ts'
 import { type CanarySummary, GroupCanaries, type Trial } from './group-canaries.ts'
 import { blockerAmong, isIdle, notesAmong, oldFaultAmong, whyPaused } from './group-verdict.ts'
@@ -46,7 +47,7 @@ export interface KubeSyncOptions extends SyncPorts {
 
 /** Keeps the bound workloads on their groups' values until `signal` aborts. Throws if the agent refuses it. */
 export async function runKubeSync(options: KubeSyncOptions): Promise<void> {
-  const { bindings, clock, signal } = options
+  const { clock, signal } = options
   const reads = new Map<string, ReturnType<KubeApi>>()
   const api: KubeApi = (method, path, body) => {
     // Keeping later pages would hold a whole scan in memory.
@@ -55,10 +56,11 @@ export async function runKubeSync(options: KubeSyncOptions): Promise<void> {
     reads.set(path, response)
     return response
   }
-  const groups = [...new Set(bindings.map(({ group }) => group))].map(
+  const groups = [...new Set(options.bindings.map(({ group }) => group))].map(
     group => new GroupSync(group, { ...options, print: line => options.print(`${group}: ${line}`) }, api),
   )
   const ended = new AbortController()
+  const bindings = groups.flatMap(group => group.bindings)
   const followers = bindings.flatMap(binding => {
     const { group, follow } = binding
     if (follow === undefined) return []
@@ -105,9 +107,9 @@ class GroupSync {
   readonly #group: string
   readonly #options: KubeSyncOptions
   readonly #syncs: readonly BindingSync[]
+  readonly #defaults: DefaultCanaries
   readonly #canaries: GroupCanaries
-  /** Only a group with a canary counts requests. */
-  readonly #requests: PodRequests | undefined
+  readonly #requests: PodRequests
   #client: SocketClient | undefined
   #isDisconnecting = false
   #goal: Goal | undefined
@@ -120,14 +122,21 @@ class GroupSync {
   constructor(group: string, options: KubeSyncOptions, cachedApi: KubeApi) {
     this.#group = group
     this.#options = options
-    const bindings = options.bindings.filter(one => one.group === group)
+    this.#defaults = new DefaultCanaries(
+      options.bindings.filter(one => one.group === group),
+      cachedApi,
+    )
+    const { bindings } = this
     const originals = new Map(bindings.map(({ namespace }) => [namespace, new Map<string, CopyLineage>()]))
     this.#syncs = bindings.map(
       binding => new BindingSync(binding, { ...options, api: cachedApi }, originals.get(binding.namespace)),
     )
     this.#canaries = new GroupCanaries(bindings, options)
-    if (bindings.some(({ canary }) => canary))
-      this.#requests = new PodRequests(scrapeWith(options.clock), options.clock)
+    this.#requests = new PodRequests(scrapeWith(options.clock), options.clock)
+  }
+
+  get bindings(): readonly Binding[] {
+    return this.#defaults.bindings
   }
 
   get isApplying(): boolean {
@@ -168,7 +177,18 @@ class GroupSync {
     return goal.formerKeys !== undefined
   }
 
+  get #mayHaveCanary(): boolean {
+    return this.bindings.some(({ canary, defaultCanary }) => (canary ?? defaultCanary) !== undefined)
+  }
+
+  async #chooseCanaries(): Promise<void> {
+    const cancel = this.#options.clock.startTimer(SLOW_PASS_MS, () => this.#report(SLOW_API, []))
+    await this.#defaults.choose(Boolean(this.#goal?.trial) && this.#goal?.isApplied !== true)
+    cancel()
+  }
+
   async pass(): Promise<void> {
+    await this.#chooseCanaries()
     const client = this.#client ?? (await this.#connect())
     await this.readCommit()
     const goal = this.#goal
@@ -224,7 +244,7 @@ class GroupSync {
     const results = await Promise.all(
       this.#syncs.map(async sync => {
         const result = await sync.pass(delivery)
-        if (result.serving) this.#requests?.observe(sync.binding, delivery.snapshot.revision, result.serving)
+        if (result.serving) this.#requests.observe(sync.binding, delivery.snapshot.revision, result.serving)
         return result
       }),
     )
@@ -313,7 +333,13 @@ class GroupSync {
           prepare: false,
           ...(socket !== undefined && { socket }),
         },
-        { clock, warn: print, isSlow: true, onStart, requests: this.#requests?.open },
+        {
+          clock,
+          warn: print,
+          isSlow: true,
+          onStart,
+          requests: this.#mayHaveCanary ? this.#requests.open : undefined,
+        },
       )
       this.#client.onChange(({ next }) => this.#setGoal(next))
     } catch (thrown) {

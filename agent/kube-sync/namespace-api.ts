@@ -80,7 +80,7 @@ export class NamespaceApi {
   }
 
   path(kind: string, name?: string): string {
-    const root = ['ConfigMap', 'Secret', 'Pod', 'Event', 'ServiceAccount'].includes(kind)
+    const root = ['ConfigMap', 'Secret', 'Pod', 'Event', 'Service', 'ServiceAccount'].includes(kind)
       ? '/api/v1'
       : `/apis/${kind.endsWith('Job') ? 'batch' : 'apps'}/v1`
     return `${root}/namespaces/${this.#name}/${kind.toLowerCase()}s${name ? `/${name}` : ''}`

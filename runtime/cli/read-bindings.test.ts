@@ -13,11 +13,13 @@ test('a bindings file keeps names as text, and an error has its line', t => {
     return readBindings(file)
   }
   t.deepEqual(read(`\ufeff${FIRST.trim()}\r\n`), [
-    { group: 'shop', namespace: '007', configMap: 'a', env: false },
+    { group: 'shop', namespace: '007', configMap: 'a', env: false, defaultCanary: { forMs: 120_000 } },
   ])
   const withCanary = (fields: string) =>
     `- { group: shop, namespace: a, configMap: b, canary: { ${fields} } }`
   t.deepEqual(read(withCanary('deployment: web'))[0]?.canary, { deployment: 'web', forMs: 120_000 })
+  t.like(read(withCanary('for: 30s')), [{ canary: undefined, defaultCanary: { forMs: 30_000 } }])
+  t.like(read(FIRST.replace(' }', ', canary: false }')), [{ canary: undefined, defaultCanary: undefined }])
   for (const [second, message] of [
     [FIRST, /:2: the configMap 007\/a is bound twice/],
     ['- { configmap: a }', /:2: unknown field "configmap" .*"configMap"/],
@@ -30,8 +32,7 @@ test('a bindings file keeps names as text, and an error has its line', t => {
       /:3: two bindings follow into \/shop/,
     ],
     ['- { env: yes }', /:2: env: expected true or false/],
-    ['- { canary: web }', /:2: canary: expected a map/],
-    [withCanary('for: 2m'), /:2: expected the field "deployment"/],
+    ['- { canary: web }', /:2: canary: expected false, or a map/],
     [withCanary('for: 0s'), /:2: for: expected a duration from 1s/],
     [withCanary('scrape: 70000/metrics'), /:2: scrape: expected a port/],
   ] as const)

@@ -1,12 +1,7 @@
 import { durationMs, parseDuration } from '../../actors/domain/duration.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { isName, isPath } from '../../actors/domain/names.ts'
-import {
-  type Binding,
-  type CanarySettings,
-  ORIGINAL_NAME_LENGTH_MAX,
-  originalName,
-} from '../../agent/kube-sync/copies.ts'
+import { type Binding, ORIGINAL_NAME_LENGTH_MAX, originalName } from '../../agent/kube-sync/copies.ts'
 import { isEndpoint } from '../../agent/kube-sync/pod-scrape.ts'
 import { isMetricName } from '../../agent/run/metric-samples.ts'
 import { didYouMean } from '../core/manifest/nearest-name.ts'
@@ -31,7 +26,10 @@ const FIELDS = new Map<string, Field>([
   ['secret', ['the name of the original Secret', isOriginalName]],
   ['env', ['true or false', text => text === 'true' || text === 'false']],
   ['follow', ['the path of a ConfigSet, such as /shop/config', isPath]],
-  ['canary', ['a map, such as { deployment: web, for: 2m }', (_, node) => isMap(node)]],
+  [
+    'canary',
+    ['false, or a map such as { deployment: web, for: 2m }', (text, node) => isMap(node) || text === 'false'],
+  ],
 ])
 
 const CANARY_FIELDS = new Map<string, Field>([
@@ -71,20 +69,23 @@ export function readBindings(file: string): readonly Binding[] {
     if (follow !== undefined && bound.has(follow))
       throw fault(item, `two bindings follow into ${follow}: give each ConfigMap its own ConfigSet`)
     if (follow !== undefined) bound.add(follow)
-    const canary = isMap(item) && item.has('canary') && readCanary(item.get('canary'), fault)
+    const { canary: written, ...others } = fields
+    const settings = isMap(item) && written !== 'false' ? readCanary(item.get('canary'), fault) : {}
+    const { canary } = settings
     if (canary) {
       const object = `group ${fields['group']} has two canaries of ${fields['namespace']}/${canary.deployment}`
       if (bound.has(object)) throw fault(item, `${object}: one gets the values of all its bindings`)
       bound.add(object)
     }
-    return { ...fields, env: fields['env'] === 'true', ...(canary && { canary }) } as Binding
+    return { ...others, env: fields['env'] === 'true', ...settings } as Binding
   })
 }
 
-function readCanary(node: unknown, fault: Fault): CanarySettings {
-  const fields = readFields(node, CANARY_FIELDS, ['deployment'], fault)
-  const { deployment = '', for: time = CANARY_FOR.default, ...scraping } = fields
-  return { deployment, forMs: durationMs(time), ...scraping }
+function readCanary(node: unknown, fault: Fault): Pick<Binding, 'canary' | 'defaultCanary'> {
+  const fields = readFields(node, CANARY_FIELDS, [], fault)
+  const { deployment, for: time = CANARY_FOR.default, ...scraping } = fields
+  const settings = { forMs: durationMs(time), ...scraping }
+  return deployment === undefined ? { defaultCanary: settings } : { canary: { deployment, ...settings } }
 }
 
 function readFields(

@@ -165,10 +165,13 @@ withCluster('only a canary adds rights on pods, and the cluster may assign the u
       `--set-json=sync.bindings=${bindings}`,
     )
   }
-  const plain = await render({})
+  const plain = await render({ canary: false }, 'sync.replaceStuckPods=false')
   t.notRegex(plain, /resources: \[pods\]/)
   t.regex(plain, /"runAsUser":1000/)
-  const canary = await render({ canary: { deployment: 'web' } }, 'podSecurityContext.runAsNonRoot=true')
+  const canary = await render(
+    { canary: { deployment: 'web' } },
+    'podSecurityContext.runAsNonRoot=true,sync.replaceStuckPods=false',
+  )
   t.regex(canary, /\[pods\], verbs: \[create, delete\].*--keep-stuck-pods/s)
   t.notRegex(canary, /runAsUser/)
   for (const invalid of [{ scrape: 'http/metrics' }, { for: '2min' }])

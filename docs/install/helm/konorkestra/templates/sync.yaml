@@ -11,7 +11,7 @@
 {{- fail "a binding with follow needs sync.url when central.enabled is false: set it to the address of central's API" }}
 {{- end }}
 {{- range $sync.bindings }}
-{{- if .canary }}{{ $anyCanary = true }}{{ end }}
+{{- if ne (toJson .canary) "false" }}{{ $anyCanary = true }}{{ end }}
 {{- if not (include "konor.isGone" (list $ .namespace)) }}
 {{- $_ := set $namespaces .namespace (append (get $namespaces .namespace | default list) .) }}
 {{- end }}
@@ -30,7 +30,7 @@ metadata:
 {{- $hasFollower := false }}
 {{- range $bindings }}
 {{- if .follow }}{{ $hasFollower = true }}{{ end }}
-{{- if .canary }}{{ $hasCanary = true }}{{ end }}
+{{- if ne (toJson .canary) "false" }}{{ $hasCanary = true }}{{ end }}
 {{- $parameters = append $parameters (include "konor.parameter" .) }}
 {{- $configMaps = append $configMaps .configMap }}
 {{- with .secret }}{{ $secrets = append $secrets . }}{{ end }}
@@ -46,11 +46,12 @@ rules:
   - { apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [list, patch] }
   - { apiGroups: [apps], resources: [replicasets, controllerrevisions], verbs: [list] }
   - { apiGroups: [""], resources: [pods, events], verbs: [list] }
-  {{- if $hasFollower }}
+  {{- if or $hasFollower $hasCanary }}
   - { apiGroups: [""], resources: [events], verbs: [create] }
   {{- end }}
   {{- if $hasCanary }}
   - { apiGroups: [""], resources: [pods], verbs: [create, delete] }
+  - { apiGroups: [""], resources: [services], verbs: [list] }
   {{- else if $sync.replaceStuckPods }}
   - { apiGroups: [""], resources: [pods], verbs: [delete] }
   {{- end }}
