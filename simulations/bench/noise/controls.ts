@@ -14,6 +14,10 @@ export interface Control extends Script {
   readonly isLate?: true
   /** The remaining nodes serve every user, so the page may end after five minutes. */
   readonly hasSurvivors?: true
+  /** Whether the harm has ended without a repair. */
+  readonly isOver?: (scene: Scene) => boolean
+  /** The kind of its first page, if any other would mislead. */
+  readonly kind?: string
   /** Ends the harm after its page, and resolves when the service works again. The page must then end. */
   readonly repair?: (scene: Scene) => Promise<unknown>
 }

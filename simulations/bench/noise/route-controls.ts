@@ -14,6 +14,8 @@ export const ROUTE_CONTROLS: readonly Control[] = [
   {
     // The change has the new password, and the old one stops working during its first bake.
     name: 'rotated-password',
+    kind: 'pending-fix',
+    isOver: ({ updated, nodes }) => updated.length >= nodes.length,
     begins: 'first-wave',
     phases: ['bake'],
     play: ({ fleet }) =>

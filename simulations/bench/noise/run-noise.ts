@@ -84,9 +84,10 @@ export async function runControl(control: Control, phase: Phase, seed: number): 
 /** Returns what is wrong with the end of a page. */
 async function followPage(control: Control, scene: Scene, watch: Watch): Promise<string | undefined> {
   const { stage } = scene
+  if (watch.page?.startsWith(control.kind ?? '') !== true) return `the first page was ${watch.page}`
   let gapS = 0
   await stage.wait(PAGE_STAYS_S[control.hasSurvivors ? 'withSurvivors' : 'whole'], () => {
-    gapS = watch.isPaging ? 0 : gapS + 1
+    gapS = watch.isPaging || control.isOver?.(scene) === true ? 0 : gapS + 1
     return gapS > PAGE_GAP_S_MAX
   })
   if (gapS > PAGE_GAP_S_MAX) return 'the page ended before the harm'
