@@ -12,7 +12,7 @@ export interface Stay {
   readonly process: string
   /** As in `ProcessReport`. */
   readonly container?: string
-  /** The wall-clock time of the first report in which the service worked. */
+  /** The wall-clock time of the first report in which a service of the node worked. */
   readonly workedMs?: number
 }
 
@@ -50,7 +50,7 @@ export function stayAfterReport(
   const fresh = process === undefined ? undefined : { process, ...(container !== undefined && { container }) }
   const stay: StayChange['stay'] = goesOn ? before.stay : fresh
   if (!stay || stay.workedMs !== undefined) return { stay, events }
-  const main = services.find(one => one.process === stay.process && worksNow(one))
+  const main = services.find(worksNow)
   if (main === undefined) return { stay, events }
   const isSame = (one: ProcessReport): boolean =>
     one.instance === main.instance && one.container === main.container && worksNow(one)

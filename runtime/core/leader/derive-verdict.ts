@@ -87,8 +87,9 @@ function harmOf(view: StateView, rollout: RolloutContext, run: PolicyContext): G
 
 function hasFailedSince(view: StateView, { group, revision, job }: RolloutContext): boolean {
   const alert = view.get(alertAddress('failing-group', groupAddress(group)))
+  const evidence = alert !== undefined && isInState(alert, 'raised') ? contextOf(alert).evidence : {}
   return (
-    (alert !== undefined && isInState(alert, 'raised') && contextOf(alert).evidence['job'] === job) ||
+    (evidence['job'] === job && evidence['mayBePartition'] !== true) ||
     openRoutes(groupNamed(view, group) ?? {}).some(one => one.revision === revision)
   )
 }

@@ -38,6 +38,8 @@ export interface GroupFailure extends Partial<SuspectedChange> {
   readonly service?: string
   /** Some of the failing nodes are pods or containers that have ended. */
   readonly hasLostNodes?: true
+  /** All of them vanished while they worked. That is no evidence against a change. */
+  readonly mayBePartition?: true
   /** The longest run between two crashes of one process. */
   readonly crashIntervalMs: number
   readonly nearbyJobs?: readonly NearbyJob[]

@@ -22,7 +22,7 @@ const SYMPTOM_TEXTS: Readonly<Record<Symptom['is'], string>> = {
 
 export function describeSymptoms(
   nodes: readonly { readonly symptoms: readonly ProcessSymptom[] }[],
-): Pick<GroupFailure, 'symptom' | 'reason' | 'hasLostNodes'> {
+): Pick<GroupFailure, 'symptom' | 'reason' | 'hasLostNodes' | 'mayBePartition'> {
   const symptoms = nodes.flatMap(one => one.symptoms)
   const names = commonestFirst(symptoms, ({ process }) => process).map(({ process }) => visibleText(process))
   const rates = ratesOf(symptoms)
@@ -38,6 +38,7 @@ export function describeSymptoms(
     symptom: `${formatNames(names, PROCESSES_NAMED_MAX)} processes ${kinds} on ${failing} of ${nodes.length} nodes`,
     ...(reason && { reason }),
     ...(symptoms.some(one => one.isVacancy) && { hasLostNodes: true }),
+    ...(symptoms.every(one => one.hasVanished) && { mayBePartition: true }),
   }
 }
 

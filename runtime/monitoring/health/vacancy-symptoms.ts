@@ -139,6 +139,7 @@ function describe(
     beganMs: at.monotonicMs - Math.max(0, at.wallMs - onset.atMs),
     reason: last.cause === 'exited' ? EXIT_REASONS[isLoop ? 'loop' : 'change'] : reason,
     isVacancy: true,
+    ...(!isLoop && (last.cause === 'lost' || last.cause === 'unseen') && { hasVanished: true }),
   }
 }
 

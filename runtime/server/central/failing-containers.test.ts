@@ -165,6 +165,19 @@ test('a container that cannot start beside working ones pages no one, also in th
   t.is(core.group('web').vacancies, undefined, 'nothing stays in the journal')
 })
 
+for (const [title, fields, isHarmed] of [
+  ['vanish', {}, false],
+  ['crash', CRASHED, true],
+] as const)
+  test(`containers that ${title} ${isHarmed ? 'harm' : 'do not harm'} the verdict of the last change`, async t => {
+    const { core, slots, report, pass, page } = await setup(t)
+    await report(slots, fields)
+    await core.liveness('offline', ...slots)
+    await pass(80)
+    t.truthy(page())
+    t.is(JSON.stringify(core.group('web').verdicts).includes('failure-after-commit'), isHarmed)
+  })
+
 test('an undo does not hide the containers that are still down', async t => {
   const { core, slots, bad, pass, page } = await setup(t)
   await core.liveness('offline', ...slots)

@@ -60,8 +60,8 @@ export const alertCommand: CommandHandler<AlertChange> = (view, input, _, { fold
 /** A group's failure harms the change that it suspects, also after the alert has cleared. */
 function harmOfSuspect({ kind, evidence }: AlertContent, fold: number): readonly Instruction[] {
   if (kind !== 'failing-group' || fold < SINCE.verdictsAreStored) return []
-  const { group, revision } = evidence
-  return typeof group === 'string' && typeof revision === 'number'
+  const { group, revision, mayBePartition } = evidence
+  return typeof group === 'string' && typeof revision === 'number' && mayBePartition !== true
     ? [send(groupAddress(group), { type: 'HARMED', revision, basis: 'failure-after-commit' })]
     : []
 }

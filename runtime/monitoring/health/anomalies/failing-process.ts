@@ -84,6 +84,8 @@ export interface ProcessSymptom extends Symptom {
   readonly process: string
   /** Set if the symptom comes from pods or containers that have ended. */
   readonly isVacancy?: true
+  /** They vanished while they worked, so they may only be cut off. */
+  readonly hasVanished?: true
   /** The requests that raised a flag. */
   readonly requests?: { readonly percent: number; readonly areRefused: boolean }
 }
