@@ -8,7 +8,7 @@ import {
 } from '../../runtime/monitoring/checks/requests/judge-requests.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { RequestHistory } from '../groups/request-history.ts'
-import { PodReader, SAMPLED_PODS_MAX, type Scrape, type ScrapeSettings } from './pod-scrape.ts'
+import { type PodPorts, PodReader, type PodReading, sampleSizeOf, type ScrapeSettings } from './pod-reader.ts'
 
 /** Each new status is written to central's journal. */
 const TEXT_LASTS_MS = 15_000
@@ -36,25 +36,27 @@ interface Slots {
   readonly durations: readonly Durations[]
 }
 
-/** Scrapes one canary pod and the Deployment's other pods, and asks central's judge. */
+/** Reads one canary pod and the Deployment's other pods, and asks central's judge. */
 export class CanaryRequests {
   finding: RequestFinding = { verdict: 'inconclusive', text: 'it was not scraped yet' }
   readonly #rules: RequestRules
-  readonly #scrape: Scrape
+  readonly #ports: PodPorts
   /** By the name of the pod, with the time of its last scrape. */
   readonly #readers = new Map<string, { readonly reader: PodReader; readonly second: number }>()
   readonly #own: RequestHistory
   readonly #others: RequestHistory
   #memory: RequestEvidence['memory']
-  #hasCounter = false
+  /** The sources that any of the pods has shown. */
+  readonly #sources = new Set<PodReading['source'] & string>()
+  #logProblem: string | undefined
   /** The time of the first complete scrape. */
   #sinceMs: number | undefined
   #dueMs = -Infinity
   #textUntilMs = -Infinity
 
-  constructor(rules: RequestRules, scrape: Scrape, nowMs: number) {
+  constructor(rules: RequestRules, ports: PodPorts, nowMs: number) {
     this.#rules = rules
-    this.#scrape = scrape
+    this.#ports = ports
     this.#own = new RequestHistory(Math.floor(nowMs / 1_000) - 1)
     this.#others = new RequestHistory(Math.floor(nowMs / 1_000) - 1)
   }
@@ -64,13 +66,13 @@ export class CanaryRequests {
     if (nowMs < this.#dueMs) return
     this.#dueMs = Infinity
     const second = Math.floor(nowMs / 1_000)
-    const controls = ready.slice(0, SAMPLED_PODS_MAX)
+    const controls = ready.slice(0, sampleSizeOf(ready[0], this.#rules))
     for (const name of this.#readers.keys())
       if (![canary, ...controls].some(({ metadata }) => metadata.name === name)) this.#readers.delete(name)
     for (const history of [this.#own, this.#others]) history.advanceTo(second)
     const [own, ...others] = await Promise.all([
-      this.#read(canary, this.#own, second),
-      ...controls.map(pod => this.#read(pod, this.#others, second)),
+      this.#read(canary, this.#own, nowMs),
+      ...controls.map(pod => this.#read(pod, this.#others, nowMs)),
     ])
     this.#dueMs = nowMs + REQUEST_SLOT_MS
     const problem = own ?? (others.includes(undefined) ? undefined : others[0])
@@ -83,17 +85,25 @@ export class CanaryRequests {
   }
 
   /** Returns the problem, if any. */
-  async #read(pod: KubeObject, history: RequestHistory, second: number): Promise<string | undefined> {
+  async #read(pod: KubeObject, history: RequestHistory, nowMs: number): Promise<string | undefined> {
     const { name } = pod.metadata
+    const [second, isCanary] = [Math.floor(nowMs / 1_000), history === this.#own]
     const last = this.#readers.get(name)
-    const reader = last?.reader ?? new PodReader(this.#rules, this.#scrape)
-    const reading = await reader.read(pod)
-    if (typeof reading === 'string')
-      return `cannot scrape ${history === this.#own ? 'it' : `pod ${name}`}: ${reading}`
+    const reader = last?.reader ?? new PodReader(this.#rules, this.#ports)
+    const reading = await reader.read(pod, nowMs, isCanary && this.#sources.has('counter'))
+    if (typeof reading === 'string') return `cannot scrape ${isCanary ? 'it' : `pod ${name}`}: ${reading}`
     this.#readers.set(name, { reader, second })
-    this.#hasCounter ||= reading.metrics.length > 0
+    if (reading.source !== undefined) this.#sources.add(reading.source)
+    if (isCanary) {
+      // The change itself may have broken the source that works on the other pods.
+      const problem =
+        (this.#sources.has('counter') ? reading.scrapeProblem : undefined) ??
+        (this.#sources.has('log') ? reading.logProblem : undefined)
+      if (problem !== undefined) return `cannot scrape it: ${problem}`
+      this.#logProblem = reading.logProblem
+    }
     // A first scrape has all requests since the pod's start. Only the canary's belong to the trial.
-    if (reading.count !== undefined && (!reading.isFirst || history === this.#own))
+    if (reading.count !== undefined && (!reading.isFirst || isCanary))
       history.add({ ...reading.count, durations: reading.durations }, last?.second ?? second - 1, false)
     return undefined
   }
@@ -113,7 +123,10 @@ export class CanaryRequests {
       memory: this.#memory,
     })
     this.#memory = memory
-    const text = this.#hasCounter ? aboutPods(findings[0] ?? '') : noCounterText(this.#rules.metric)
+    const text =
+      this.#sources.size > 0
+        ? aboutPods(findings[0] ?? '')
+        : noSourceText(this.#rules.metric, this.#logProblem)
     if ((verdict === 'passed' || isUnjudged) && candidateMs < this.#rules.bakeMs)
       return { verdict: 'inconclusive', text: isUnjudged ? 'it has counted too few requests so far' : text }
     return {
@@ -137,10 +150,13 @@ function nodeOf(candidateMs: number | null, recent: Slots, baseline: Slots): Nod
   }
 }
 
-function noCounterText(metric: string | undefined): string {
-  return metric === undefined
-    ? 'it has no known request counter, so uptime decides. Name one with canary.metric'
-    : `it has no counter ${metric} with a status label, so uptime decides`
+function noSourceText(metric: string | undefined, logProblem: string | undefined): string {
+  const counter = metric === undefined ? 'known request counter' : `counter ${metric} with a status label`
+  const advice =
+    logProblem === undefined
+      ? 'Log each request, or set canary.scrape and canary.metric'
+      : `Its log is unreadable: ${logProblem}`
+  return `it has no ${counter}, so its requests are untested and uptime decides. ${advice}`
 }
 
 /** What the judge calls "before" was measured on the other pods too. */

@@ -118,7 +118,7 @@ withKubernetes('a full quota holds a change, a crash rejects it, and a good valu
   await call('DELETE', 'resourcequotas/full')
   const { code, stderr } = await changing
   t.is(code, 0, stderr)
-  t.regex(stderr, /no requests are counted without canary.scrape, so uptime decides/)
+  t.regex(stderr, /its requests are untested and uptime decides/)
   await untilPods('good')
 })
 

@@ -47,7 +47,7 @@ for (const [name, [own, other, expected, rules]] of Object.entries(TRAFFIC))
       )
       return typeof counts === 'string' ? counts : Buffer.from(lines.join('\n'))
     }
-    const requests = new CanaryRequests({ bakeMs: 40_000, scrape: '80', ...rules }, scrape, 0)
+    const requests = new CanaryRequests({ bakeMs: 40_000, scrape: '80', ...rules }, Object({ scrape }), 0)
     for (; second < 300; second++) {
       await requests.collect(pod('127.0.0.2'), [pod('127.0.0.3')], 1_000 * second)
       if (['passed', 'failed'].includes(requests.finding.verdict)) break
@@ -85,7 +85,7 @@ for (const [name, [own, other, expected, rules]] of Object.entries(PACES))
       })
       return Buffer.from(lines.join('\n'))
     }
-    const requests = new CanaryRequests({ bakeMs: 40_000, scrape: '80', ...rules }, scrape, 0)
+    const requests = new CanaryRequests({ bakeMs: 40_000, scrape: '80', ...rules }, Object({ scrape }), 0)
     for (; second < 300; second++) {
       await requests.collect(pod('127.0.0.2'), [pod('127.0.0.3')], 1_000 * second)
       if (['passed', 'failed'].includes(requests.finding.verdict)) break
@@ -140,7 +140,7 @@ test("the kubelet's probes are no evidence, and real routes are", async t => {
   ] as const) {
     let second = 0
     const scrape = async () => Buffer.from(`http_requests_total{code="200",route="${route}"} ${second}`)
-    const requests = new CanaryRequests({ bakeMs: 40_000, scrape: '80' }, scrape, 0)
+    const requests = new CanaryRequests({ bakeMs: 40_000, scrape: '80' }, Object({ scrape }), 0)
     const spec = { containers: [{ readinessProbe: { httpGet: { path } } }] }
     for (; second <= 40; second++)
       await requests.collect({ ...pod('127.0.0.2'), spec }, [{ ...pod('127.0.0.3'), spec }], 1_000 * second)

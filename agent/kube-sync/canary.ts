@@ -4,13 +4,13 @@ import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { Blame } from './blame.ts'
 import { CanaryHealth } from './canary-health.ts'
 import { CanaryRequests } from './canary-requests.ts'
-import { CANARY_LABEL, canaryLabelOf, canaryPodOf, templateOf, whyNoExtraPod } from './canary-template.ts'
+import { CANARY_LABEL, canaryLabelOf, canaryPodOf, whyNoExtraPod } from './canary-template.ts'
 import { type Binding, type CanarySettings, type Copy, refusal } from './copies.ts'
 import { CopyLineage } from './copy-lineage.ts'
 import { isUnschedulable, reportSkip } from './default-canary.ts'
 import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
 import { isLive, isReady } from './pod-failures.ts'
-import { endpointOf, scrapeWith } from './pod-scrape.ts'
+import { scrapeWith } from './pod-scrape.ts'
 import { outdatedIn, uses } from './references.ts'
 import { type Blocker, isPodOf } from './workloads.ts'
 
@@ -70,16 +70,13 @@ export class Canary {
     this.#deployment = `Deployment ${binding.namespace}/${settings.deployment}`
   }
 
-  /** Returns why the next trial would be refused, and whether it would count requests. */
+  /** Returns why the next trial would be refused, and whether it would try to count requests. */
   async preview(): Promise<{ readonly problem: string | undefined; readonly countsRequests: boolean }> {
     const [deployment] = await this.#namespace.named('Deployment', this.settings.deployment)
     const problem = this.#problemOf(deployment)
     const isRunnable =
       deployment !== undefined && problem === undefined && deployment.spec?.['replicas'] !== 0
-    return {
-      problem,
-      countsRequests: isRunnable && endpointOf(templateOf(deployment), this.settings.scrape) !== undefined,
-    }
+    return { problem, countsRequests: isRunnable }
   }
 
   get #isDefault(): boolean {
@@ -169,8 +166,8 @@ export class Canary {
     },
   ): Blocker | Clearance {
     const { pod, deployment, ready } = seen
-    const { forMs, scrape } = this.settings
-    const { clock } = this.#ports
+    const { forMs } = this.settings
+    const { api, clock } = this.#ports
     const { uid, deletionTimestamp } = pod.metadata
     if (deletionTimestamp)
       return { why: 'it was deleted, and will be replaced', isFinal: false, isExternal: true }
@@ -189,17 +186,11 @@ export class Canary {
         : undefined)
     const passed = `${this.#nameOf(pod)} passed`
     if (mark.ignoreRequests) return waiting ?? { notes: [`${passed}: its requests were ignored`] }
-    if (endpointOf(pod, scrape) === undefined)
-      return (
-        waiting ?? {
-          warnings: [`${passed}: no requests are counted without canary.scrape, so uptime decides`],
-        }
-      )
 
     const { onRefusals } = mark
     const progressTimeoutMs = ANSWERS_SHARE * (deadlineMs - forMs)
     const rules = { ...this.settings, bakeMs: forMs, onRefusals, progressTimeoutMs }
-    watch.requests ??= new CanaryRequests(rules, scrapeWith(clock), nowMs)
+    watch.requests ??= new CanaryRequests(rules, { scrape: scrapeWith(clock), api }, nowMs)
     const { verdict, text, isUnjudged = false, warnings = [] } = watch.requests.finding
     if (verdict === 'failed')
       return {

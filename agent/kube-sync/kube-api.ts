@@ -27,6 +27,8 @@ export const MANAGER = 'konor-kube-sync'
 export interface KubeResponse extends KubeObject {
   readonly metadata: KubeObject['metadata'] & { readonly continue?: string }
   readonly items?: readonly KubeObject[]
+  /** The only field in the response to a read of a pod's log. */
+  readonly log?: string
 }
 
 /**
@@ -85,8 +87,9 @@ export function apiOver(clock: Clock, transport: Transport): KubeApi {
     pacing.throwIfPaused()
     const what = `${method} ${path.replace(/^.*?\/namespaces\/|\?.*/g, '')}`
     const isRead = method === 'GET'
-    // A write can fail in the webhook of one namespace, and events can have their own storage.
-    const pausesAll = isRead && !path.includes('/events?')
+    // A write can fail in the webhook of one namespace, events can have their own storage, and a log needs its node.
+    const isLog = path.includes('/log?')
+    const pausesAll = isRead && !isLog && !path.includes('/events?')
     const { status, text, retryAfter } = await exchange(transport, method, path, body).catch(
       (cause: Error) => {
         const error = new KonorError('KONOR_KUBE_UNAVAILABLE', `${what} failed: ${cause.message}`, { cause })
@@ -95,6 +98,7 @@ export function apiOver(clock: Clock, transport: Transport): KubeApi {
       },
     )
     if (status < 300) pacing.recordSuccess()
+    if (status < 300 && isLog) return { log: text } as KubeResponse
     const response = parsed(text)
     // A quota can also make a creation conflict.
     if (method === 'POST' ? response?.reason === 'AlreadyExists' : status === 404 || status === 409)

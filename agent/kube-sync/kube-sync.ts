@@ -132,7 +132,7 @@ class GroupSync {
       binding => new BindingSync(binding, { ...options, api: cachedApi }, originals.get(binding.namespace)),
     )
     this.#canaries = new GroupCanaries(bindings, options)
-    this.#requests = new PodRequests(scrapeWith(options.clock), options.clock)
+    this.#requests = new PodRequests({ scrape: scrapeWith(options.clock), api: options.api }, options.clock)
   }
 
   get bindings(): readonly Binding[] {

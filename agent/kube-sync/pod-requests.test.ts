@@ -35,7 +35,7 @@ async function poll(seconds: number, pods: readonly Pod[]) {
       `http_requests_total{code="200"} ${good}\nhttp_requests_total{code="500"} ${bad}\n${timer}`,
     )
   }
-  const requests = new PodRequests(scrape, Object({ monotonicMs: () => 1_000 * second }))
+  const requests = new PodRequests(Object({ scrape }), Object({ monotonicMs: () => 1_000 * second }))
   const counter = new RequestCounter(() => 2, requests.open)
   counter.countsDurations = true
   const answers: Parameters<Parameters<typeof counter.answer>[0]>[0][] = []

@@ -16,7 +16,7 @@ import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { addReading, type RequestReading } from '../run/request-metrics.ts'
 import type { CountGap, OpenRequestSource, RequestCounter } from '../sdk/request-counter.ts'
 import type { Binding, CanarySettings } from './copies.ts'
-import { endpointOf, PodReader, SAMPLED_PODS_MAX, type Scrape } from './pod-scrape.ts'
+import { type PodPorts, PodReader, type PodReading, sampleSizeOf } from './pod-reader.ts'
 
 /** Counted from the first pass that finds the pod ready. */
 const WARM_UP_MS = 30_000
@@ -39,19 +39,21 @@ interface WatchedPod {
   reader?: PodReader | undefined
   /** Set after its second successful scrape, which is the first with new requests. */
   isCounted?: boolean
+  source?: PodReading['source']
   /** The last requests of its warm-up, if some of them failed. */
   held?: RequestReading | undefined
 }
 
 export class PodRequests {
-  readonly #scrape: Scrape
+  readonly #ports: PodPorts
   readonly #clock: Clock
   /** The pods of each canary's Deployment, by name, oldest first. */
   readonly #pods = new Map<CanarySettings, ReadonlyMap<string, WatchedPod>>()
   #dueMs = -Infinity
+  #hasReadLog = false
 
-  constructor(scrape: Scrape, clock: Clock) {
-    this.#scrape = scrape
+  constructor(ports: PodPorts, clock: Clock) {
+    this.#ports = ports
     this.#clock = clock
   }
 
@@ -60,14 +62,12 @@ export class PodRequests {
     if (canary === undefined) return
     const known = this.#pods.get(canary)
     const warmMs = this.#clock.monotonicMs() + WARM_UP_MS
-    const entries = serving
-      .filter(({ pod }) => endpointOf(pod, canary.scrape) !== undefined)
-      .map(({ pod, isCurrent }) => {
-        const watched = known?.get(pod.metadata.name) ?? { pod, revision: undefined, warmMs }
-        watched.pod = pod
-        if (isCurrent) watched.revision = revision
-        return [pod.metadata.name, watched] as const
-      })
+    const entries = serving.map(({ pod, isCurrent }) => {
+      const watched = known?.get(pod.metadata.name) ?? { pod, revision: undefined, warmMs }
+      watched.pod = pod
+      if (isCurrent) watched.revision = revision
+      return [pod.metadata.name, watched] as const
+    })
     this.#pods.set(canary, new Map(entries.sort(([, a], [, b]) => a.warmMs - b.warmMs)))
   }
 
@@ -79,7 +79,7 @@ export class PodRequests {
   /** Answers at once, because a slow pod must not make kube-sync look hung. The next answer has the counts. */
   #collect(counter: RequestCounter): CountGap {
     const sample = [...this.#pods].flatMap(([settings, pods]) =>
-      sampleOf([...pods.values()]).map(watched => ({ settings, watched })),
+      sampleOf([...pods.values()], settings).map(watched => ({ settings, watched })),
     )
     const nowMs = this.#clock.monotonicMs()
     if (nowMs >= this.#dueMs) {
@@ -91,12 +91,18 @@ export class PodRequests {
     const current = sample.flatMap(({ watched }) => (watched.revision === counter.revision() ? watched : []))
     // A short bake could otherwise end before the first counts of the updated pods.
     const isEarly = current.length > 0 && current.every(one => !one.isCounted && nowMs < one.warmMs)
-    return isEarly || current.some(({ held }) => held) ? { deferred: true } : {}
+    const sources = new Set(sample.map(({ watched }) => watched.source))
+    return {
+      ...((isEarly || current.some(({ held }) => held)) && { deferred: true }),
+      ...(this.#hasReadLog && !sources.has('counter') && { fromLog: true }),
+    }
   }
 
   async #read(watched: WatchedPod, settings: CanarySettings, counter: RequestCounter): Promise<void> {
-    const reader = (watched.reader ??= new PodReader(settings, this.#scrape))
-    const reading = await reader.read(watched.pod)
+    const reader = (watched.reader ??= new PodReader(settings, this.#ports))
+    const reading = await reader.read(watched.pod, this.#clock.monotonicMs())
+    if (typeof reading !== 'string') watched.source = reading.source
+    this.#hasReadLog ||= watched.source === 'log'
     // A first scrape has all requests since the pod's start.
     const hasCounts = typeof reading !== 'string' && !reading.isFirst
     watched.isCounted ||= hasCounts
@@ -108,10 +114,11 @@ export class PodRequests {
 }
 
 /** Prefers the newest revision, and then the oldest pods, so that the sample rarely changes. */
-function sampleOf(pods: readonly WatchedPod[]): readonly WatchedPod[] {
+function sampleOf(pods: readonly WatchedPod[], settings: CanarySettings): readonly WatchedPod[] {
   const ranked = pods
     .filter(({ revision }) => revision !== undefined)
     .sort((a, b) => (b.revision ?? 0) - (a.revision ?? 0))
-  for (const one of ranked.slice(SAMPLED_PODS_MAX)) one.reader = one.held = undefined
-  return ranked.slice(0, SAMPLED_PODS_MAX)
+  const size = sampleSizeOf(ranked[0]?.pod, settings)
+  for (const one of ranked.slice(size)) one.reader = one.held = undefined
+  return ranked.slice(0, size)
 }

@@ -3,13 +3,10 @@
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { failureText } from '../run/loopback-get.ts'
-import { RequestMetrics, type RequestReading } from '../run/request-metrics.ts'
 import { readBody, SCRAPE_TIMEOUT_MS } from '../run/request-scraper.ts'
 import { ignoredPathPattern } from '../sdk/ignored-requests.ts'
-import type { CanarySettings } from './copies.ts'
 
-/** How many pods of one Deployment are scraped, beside its canary. */
-export const SAMPLED_PODS_MAX = 10
+const GUESSED_PORTS_MAX = 4
 
 /** A probe may also use a real route, such as `/login`, whose requests must count. */
 const HEALTH_PATH = /^[\w/-]*[/_-](?:health\w*|read(?:yz?|iness)|a?live(?:z|ness)?|status|ping|up)\/?$/i
@@ -17,29 +14,34 @@ const HEALTH_PATH = /^[\w/-]*[/_-](?:health\w*|read(?:yz?|iness)|a?live(?:z|ness
 /** Resolves with the body, or with the problem. */
 export type Scrape = (url: URL) => Promise<Buffer | string>
 
-export type ScrapeSettings = Pick<CanarySettings, 'scrape' | 'metric'>
+interface Probe {
+  readonly httpGet?: { readonly path?: string }
+  readonly periodSeconds?: number
+}
 
-/** Reads the successive scrapes of one pod. */
-export class PodReader {
-  readonly #settings: ScrapeSettings
-  readonly #scrape: Scrape
-  #metrics: RequestMetrics | undefined
+interface Container extends Partial<Record<`${'startup' | 'readiness' | 'liveness'}Probe`, Probe>> {
+  readonly name: string
+  readonly ports?: readonly { containerPort: number; name?: string; protocol?: string }[]
+}
 
-  constructor(settings: ScrapeSettings, scrape: Scrape) {
-    this.#settings = settings
-    this.#scrape = scrape
-  }
+export function containersOf({ spec }: KubeObject): readonly Container[] {
+  return Object(spec).containers ?? []
+}
 
-  /** Resolves with the requests since the last scrape, or with the problem. */
-  async read(pod: KubeObject): Promise<(RequestReading & { readonly isFirst: boolean }) | string> {
-    const url = metricsUrlOf(pod, this.#settings.scrape)
-    if (typeof url === 'string') return url
-    const body = await this.#scrape(url)
-    if (typeof body === 'string') return `${url.host}${url.pathname} ${body}`
-    const isFirst = this.#metrics === undefined
-    this.#metrics ??= new RequestMetrics(ignoredPathsOf(pod, url), this.#settings.metric)
-    return { ...this.#metrics.read(body.toString()), isFirst }
-  }
+export function httpProbesOf(
+  pod: KubeObject,
+): readonly { path: string; periodMs: number; isStartup: boolean }[] {
+  return containersOf(pod).flatMap(container =>
+    (['startup', 'readiness', 'liveness'] as const).flatMap(kind => {
+      const { httpGet, periodSeconds = 10 } = container[`${kind}Probe`] ?? {}
+      const probe = {
+        path: httpGet?.path ?? '/',
+        periodMs: 1_000 * periodSeconds,
+        isStartup: kind === 'startup',
+      }
+      return httpGet ? probe : []
+    }),
+  )
 }
 
 /** Accepts `PORT` and `PORT/PATH`. */
@@ -48,14 +50,13 @@ export function isEndpoint(text: string): boolean {
 }
 
 /** Returns the binding's endpoint, or else that of a pod's or template's annotations. It may be invalid. */
-export function endpointOf({ metadata, spec }: KubeObject, configured?: string): string | undefined {
+export function endpointOf(pod: KubeObject, configured?: string): string | undefined {
   if (configured !== undefined) return configured.includes('/') ? configured : `${configured}/metrics`
   const [scrape, port, path = 'metrics'] = ['scrape', 'port', 'path'].map(
-    name => metadata.annotations?.[`prometheus.io/${name}`],
+    name => pod.metadata.annotations?.[`prometheus.io/${name}`],
   )
   if (scrape === 'false' || (scrape !== 'true' && port === undefined)) return undefined
-  const containers: readonly { ports?: { containerPort: number }[] }[] = Object(spec).containers ?? []
-  return `${port ?? containers.flatMap(one => one.ports ?? [])[0]?.containerPort}/${path.replace(/^\//, '')}`
+  return `${port ?? containersOf(pod).flatMap(one => one.ports ?? [])[0]?.containerPort}/${path.replace(/^\//, '')}`
 }
 
 /** Returns a URL on the pod's own address, or the problem. */
@@ -69,14 +70,24 @@ export function metricsUrlOf(pod: KubeObject, configured?: string): URL | string
   return URL.canParse(url) ? new URL(url) : 'it has no valid address'
 }
 
+/** Returns `/metrics` on each port named `metrics` or `http…`. Those for metrics are first. */
+export function guessedEndpointsOf(pod: KubeObject): readonly { url: URL; isShared: boolean }[] {
+  if (pod.metadata.annotations?.['prometheus.io/scrape'] === 'false') return []
+  return containersOf(pod)
+    .flatMap(one => one.ports ?? [])
+    .flatMap(({ containerPort, name = '', protocol = 'TCP' }) => {
+      const url = metricsUrlOf(pod, String(containerPort))
+      if (typeof url === 'string' || protocol !== 'TCP' || !/^(?:metrics$|http)/.test(name)) return []
+      const secure = new URL(`https://${url.hostname}:${containerPort}/metrics`)
+      return { url: name.startsWith('https') ? secure : url, isShared: !name.includes('metrics') }
+    })
+    .sort((a, b) => Number(a.isShared) - Number(b.isShared))
+    .slice(0, GUESSED_PORTS_MAX)
+}
+
 /** The kubelet's probes alone would let a canary pass that has served no client. */
-function ignoredPathsOf({ spec }: KubeObject, { pathname }: URL): RegExp {
-  const containers: readonly Record<string, { httpGet?: { path?: string } }>[] = Object(spec).containers ?? []
-  const probed = containers
-    .flatMap(one =>
-      ['startup', 'readiness', 'liveness'].flatMap(kind => one[`${kind}Probe`]?.httpGet?.path ?? []),
-    )
-    .filter(path => HEALTH_PATH.test(path))
+export function ignoredPathsOf(pod: KubeObject, { pathname } = { pathname: '/' }): RegExp {
+  const probed = httpProbesOf(pod).flatMap(({ path }) => (HEALTH_PATH.test(path) ? path : []))
   const { source } = ignoredPathPattern(pathname === '/' ? [] : [pathname])
   return new RegExp([source, ...probed.map(path => `^${path}$`)].join('|'))
 }

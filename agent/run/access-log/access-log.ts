@@ -2,10 +2,9 @@ import { successesOf } from '../../../actors/domain/request-counts.ts'
 import type { Clock } from '../../../runtime/lib/ports/clock.ts'
 import { ignoredPathPattern, PROBE_USER_AGENT } from '../../sdk/ignored-requests.ts'
 import type { OpenRequestSource, RequestCounter } from '../../sdk/request-counter.ts'
-import { countOf, httpOutcome } from '../../sdk/request-outcome.ts'
 import { pathRoute } from '../../sdk/route-names.ts'
 import { FileLines } from './file-lines.ts'
-import { type Reading, UNANSWERED } from './log-entry.ts'
+import { loggedCountOf, type Reading } from './log-entry.ts'
 import { LogParser, plainText } from './log-parser.ts'
 import { OutputLines } from './output-lines.ts'
 import { sampleOf, suggestFormats } from './suggest-format.ts'
@@ -160,7 +159,7 @@ export class AccessLog {
       if (request.status === undefined || request.revision === 0) continue
       const { status, method, path, durationMs = NaN, revision, shape } = request
       if (shape !== undefined) this.#printShape(shape)
-      const count = countOf(status === UNANSWERED ? 'failed' : httpOutcome(status))
+      const count = loggedCountOf(status)
       counter.add(count, revision)
       counter.addDuration(durationMs, successesOf(count), revision)
       if (path !== undefined) counter.addRoute(pathRoute(method?.toUpperCase(), path), count, revision)

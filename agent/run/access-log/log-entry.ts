@@ -1,3 +1,6 @@
+import type { RequestCount } from '../../../actors/domain/request-counts.ts'
+import { countOf, httpOutcome } from '../../sdk/request-outcome.ts'
+
 /** One answered request. It lacks the fields that the log does not show. */
 export interface LoggedRequest {
   readonly status: number
@@ -61,6 +64,10 @@ export type LogEntry =
 
 /** Proxies log this status if the client left before the answer. */
 export const UNANSWERED = 499
+
+export function loggedCountOf(status: number): RequestCount {
+  return countOf(status === UNANSWERED ? 'failed' : httpOutcome(status))
+}
 
 export const METHODS = 'GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS'
 

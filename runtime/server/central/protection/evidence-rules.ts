@@ -157,8 +157,8 @@ function countingAdvice(
     }
   if (report && isKubeSync(report)) {
     const remedy = report.canary
-      ? 'Its pods are idle, or publish no known request counter. Name their counter with canary.metric'
-      : 'Give kube-sync a canary pod with scrape'
+      ? 'Its pods are idle, or neither log their requests nor publish a known request counter. Turn on their access log, or set canary.scrape and canary.metric'
+      : 'Give kube-sync a canary pod'
     return { remedy, fix }
   }
   if (report?.lostSource)

@@ -51,6 +51,7 @@ rules:
   {{- end }}
   {{- if $hasCanary }}
   - { apiGroups: [""], resources: [pods], verbs: [create, delete] }
+  - { apiGroups: [""], resources: [pods/log], verbs: [get] }
   - { apiGroups: [""], resources: [services], verbs: [list] }
   {{- else if $sync.replaceStuckPods }}
   - { apiGroups: [""], resources: [pods], verbs: [delete] }
