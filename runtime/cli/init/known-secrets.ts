@@ -22,7 +22,7 @@ const ORIGINALS_MAX = 1_000
 export function secretTestFor(values: readonly NamedValue[]): SecretTest {
   const originals = values
     .filter(({ name, value }) => mayBeSecret(name, value))
-    .flatMap(({ value }) => distinctiveParts(value))
+    .flatMap(({ name, value }) => distinctiveParts(name, value))
   const texts = [...new Set(originals)].slice(0, ORIGINALS_MAX)
   return (name, value) => mayBeSecret(name, value) || texts.some(text => value.includes(text))
 }

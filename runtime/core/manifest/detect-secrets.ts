@@ -87,26 +87,32 @@ export function secretKeys(
       if (!isSecretText(name, text)) return false
       found.add(key)
       if (isExpanded && text.length >= COPY_LENGTH_MIN) originals.add(text)
-      for (const part of distinctiveParts(text)) originals.add(part)
+      for (const part of distinctiveParts(name, text)) originals.add(part)
       return false
     })
   const texts = [...originals]
   return candidates.filter(([key, value]) => found.has(key) || hasCopy(value, texts)).map(([key]) => key)
 }
 
+/** A password of this length is distinctive even if it consists of words, unlike `postgres`. */
+const PASSPHRASE_LENGTH_MIN = 10
+
 /** Returns the parts of a secret that no other value contains by chance: its texts, and the passwords inside them. */
-export function distinctiveParts(secret: unknown): readonly string[] {
+export function distinctiveParts(key: string, secret: unknown): readonly string[] {
   const parts: string[] = []
-  someText('', secret, (_, whole) => {
-    const text = whole.slice(0, SCAN_LENGTH_MAX)
-    parts.push(text.trim())
+  someText(key, secret, (path, all) => {
+    const text = all.slice(0, SCAN_LENGTH_MAX)
+    if (isPasswordLike(text.trim()) || isNamedSecret(path, text) || isSuspect(path, text))
+      parts.push(text.trim())
     for (const [, password, other] of text.matchAll(URL_PASSWORD)) parts.push(password ?? other ?? '')
     for (const setting of [...SETTINGS, ...OTHER_SETTINGS])
       for (const [, name = '', inner = ''] of text.matchAll(setting))
         if (isNamedSecret(name, inner) || isSuspect(name, inner)) parts.push(inner)
     return false
   })
-  return parts.filter(part => isPasswordLike(part) && !part.includes('${'))
+  return parts.filter(
+    part => (part.length >= PASSPHRASE_LENGTH_MIN || isPasswordLike(part)) && !part.includes('${'),
+  )
 }
 
 /** Whether a value contains one of these texts. A flag never counts. */

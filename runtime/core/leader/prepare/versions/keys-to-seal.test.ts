@@ -21,7 +21,12 @@ const sealedKeys = async (pipeline: Pipeline, path: string): Promise<readonly st
 
 test('an edit seals a copy of a secret that another layer of its group has sealed', async t => {
   const pipeline = await Pipeline.start(t)
-  const secrets = { pw: 'Xk29skdLqP0', url: 'amqp://app:Zt41mmqR7a@queue', word: 'postgres' }
+  const secrets = {
+    pw: 'Xk29skdLqP0',
+    url: 'amqp://app:Zt41mmqR7a@queue',
+    word: 'postgres',
+    password: 'correct-horse-battery',
+  }
   await pipeline.set('/base', secrets, { seal: Object.keys(secrets) })
   await pipeline.finish()
   const copies = {
@@ -29,9 +34,10 @@ test('an edit seals a copy of a secret that another layer of its group has seale
     login: 'app Zt41mmqR7a',
     open: 'Xk29skdLqP0',
     kind: 'postgres',
+    note: 'x-correct-horse-battery',
   }
   await pipeline.set('/dev', copies, { unseal: ['open'] })
-  t.deepEqual((await sealedKeys(pipeline, '/dev')).toSorted(), ['login', 'name'])
+  t.deepEqual((await sealedKeys(pipeline, '/dev')).toSorted(), ['login', 'name', 'note'])
   await pipeline.set('/dev', { open: 'Xk29skdLqP0 again' })
   t.false((await sealedKeys(pipeline, '/dev')).includes('open'), 'the choice of plain text holds')
 })

@@ -52,9 +52,8 @@ function sealedTextsAround(preparation: Preparation, caller: Caller, path: strin
       isSealed(value),
     )
     if (sealed.length === 0 || !mayReveal(preparation, caller, one)) return []
-    return Object.values(preparation.seals.openKnown(one, Object.fromEntries(sealed))).flatMap(
-      distinctiveParts,
-    )
+    const opened = preparation.seals.openKnown(one, Object.fromEntries(sealed))
+    return Object.entries(opened).flatMap(([key, value]) => distinctiveParts(key, value))
   })
   return [...new Set(texts)].slice(0, ORIGINALS_MAX)
 }
