@@ -41,7 +41,7 @@ export interface Streak {
   readonly repeats: number
   /** The nodes that began to work in a place without such an end. */
   readonly fresh: number
-  /** The longest run of a successor. */
+  /** The longest recent run of a successor. Each later end halves an earlier one. */
   readonly runMs: number
   /** The end that last added a place. It dates the failure. */
   readonly onset: { readonly atMs: number; readonly revision: Revision | null }
@@ -123,7 +123,7 @@ function streakAfter(vacancies: Vacancies, end: NodeEnd, size: number, wallMs: n
     places,
     repeats: Math.min(before.repeats + Number(isRepeat), repeatsOfLoop(cause) * Math.max(1, places, stopped)),
     fresh: Math.min(size, before.fresh + Number(role === 'recycled') - Number(role === 'fresh')),
-    runMs: Math.max(before.runMs, isRepeat ? (runMs ?? 0) : 0),
+    runMs: isRepeat ? Math.max(Math.floor(before.runMs / 2), runMs ?? 0) : before.runMs,
     onset: role === 'successor' ? before.onset : onset,
     ...(after && { after }),
     last: { cause, revision, atMs: wallMs },

@@ -178,6 +178,18 @@ for (const [title, fields, isHarmed] of [
     t.is(JSON.stringify(core.group('web').verdicts).includes('failure-after-commit'), isHarmed)
   })
 
+test('the page for a second loop ends within two minutes, although the containers ran between the loops', async t => {
+  const { core, slots, start, pass, page } = await setup(t)
+  for (const runS of [10, 10, 180, 10, 10, 10]) {
+    await core.liveness('offline', ...slots)
+    await start()
+    await pass(runS)
+  }
+  t.truthy(page())
+  await pass(100)
+  t.is(page(), undefined)
+})
+
 test('an undo does not hide the containers that are still down', async t => {
   const { core, slots, bad, pass, page } = await setup(t)
   await core.liveness('offline', ...slots)

@@ -55,7 +55,7 @@ interface CrashLoop {
   /** The latest crash, and the number of crashes on its revision. */
   readonly last: { readonly atMs: number; readonly revision: Revision; readonly count: number }
   readonly upSinceMs: number
-  /** The longest run between two crashes. */
+  /** The longest recent run between two crashes. Each later crash halves an earlier one. */
   readonly intervalMs: number
 }
 
@@ -181,7 +181,7 @@ function nextLoop(
       count: 1 + crashes,
       intervalMs: runMs,
     }
-  return { ...loop, ...latest, count: loop.count + crashes, intervalMs: Math.max(loop.intervalMs, runMs) }
+  return { ...loop, ...latest, count: loop.count + crashes, intervalMs: Math.max(loop.intervalMs / 2, runMs) }
 }
 
 function isOver({ count, upSinceMs, intervalMs }: CrashLoop, nowMs: number): boolean {
