@@ -83,7 +83,7 @@ export class Canary {
     return this.binding.defaultCanary !== undefined
   }
 
-  /** Nobody asked for a default canary, so one that cannot start must not stop a change. */
+  /** No user asked for a default canary, so one that cannot start must not stop a change. */
   async #refuse(why: string): Promise<Clearance> {
     if (!this.#isDefault) throw refusal(why)
     return { warnings: [await reportSkip(this.binding, this.#ports, why)] }

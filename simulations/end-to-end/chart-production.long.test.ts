@@ -59,7 +59,7 @@ withCluster("the doctor's fixes for central work as printed in the chart's value
     await central.end()
     return findings
   }
-  await install(t, 'fixes')
+  await install(t, 'fixes', '--set=backup.schedule=')
   const findings = await examine()
   t.notRegex(JSON.stringify(findings), /konor\.yaml|konor up/)
   const folder = tempDir(t)
@@ -103,7 +103,10 @@ withCluster('the production values install, and the backups outlive the release'
   for (const [values, message] of [
     ['central.settings.alert-receivers=/etc/konor/receivers.yaml', /use central\.receiversSecret/],
     ['central.settings.http=:80', /listeners/],
-    ['central.clusterKeySecret=key,central.nats.url=nats://nats:4222', /needs a single central/],
+    [
+      'backup.schedule=@daily,central.clusterKeySecret=key,central.nats.url=nats://nats:4222',
+      /needs a single central/,
+    ],
     ['backup.keep=0d', /keep/],
   ] as const)
     await t.throwsAsync(install(t, 'production', PRODUCTION, `--set=${values}`), { message })
@@ -111,7 +114,7 @@ withCluster('the production values install, and the backups outlive the release'
 
 withCluster('a deleted namespace blocks no upgrade, and gets its Roles again when it returns', async t => {
   const values = [
-    '--set=setup.enabled=true',
+    '--set=sync.admission=false',
     '--set-json=sync.bindings=[{"group":"shop","namespace":"shop","configMap":"shop","follow":"/shop"}]',
     '--set-json=setup.tokens=[{"group":"shop","namespace":"shop","secret":"token"}]',
   ]

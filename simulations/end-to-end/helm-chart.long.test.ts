@@ -48,9 +48,21 @@ async function tool(t: ExecutionContext, name: string, ...args: readonly string[
   return child.stdout
 }
 
+/** No kubelet runs the hooks. */
 function install(t: ExecutionContext, namespace: string, release: string, ...values: readonly string[]) {
   const set = values.flatMap(one => ['--set', one])
-  return tool(t, 'helm', 'upgrade', '--install', release, CHART, '--namespace', namespace, ...set)
+  return tool(
+    t,
+    'helm',
+    'upgrade',
+    '--install',
+    release,
+    CHART,
+    '--namespace',
+    namespace,
+    '--no-hooks',
+    ...set,
+  )
 }
 
 /** Returns a workload's stored pod spec. Also submits a pod, because Pod Security validates only pods. */
@@ -178,6 +190,27 @@ withCluster('only a canary adds rights on pods, and the cluster may assign the u
     await t.throwsAsync(render({ canary: { deployment: 'web', ...invalid } }), {
       message: /does not match pattern/i,
     })
+})
+
+withCluster('a binding of four lines gets every protection, and explicit values win', async t => {
+  const bindings = [{ group: 'shop', namespace: 'shop', configMap: 'config', follow: '/shop' }]
+  const render = (...flags: readonly string[]) =>
+    tool(t, 'helm', 'template', CHART, `--set-json=sync.bindings=${JSON.stringify(bindings)}`, ...flags)
+  const served = '--api-versions=admissionregistration.k8s.io/v1/MutatingAdmissionPolicy'
+  const defaults = await render(served, '--set=central.storage.className=fast')
+  const explicit = await render(
+    '--set=sync.admission=false,sync.replaceStuckPods=false,backup.schedule=',
+    '--set=sync.tokenSecret=token,sync.keySecret=key',
+  )
+  for (const part of [
+    /kind: MutatingAdmissionPolicy/,
+    /kube-setup/,
+    /schedule: "0 3 \* \* \*"/,
+    /kind: PersistentVolumeClaim(?:(?!---).)*storageClassName: "fast"/s,
+    /bindings\.yaml\n(?!.*--keep-stuck-pods)/,
+  ])
+    t.deepEqual([part.test(defaults), part.test(explicit)], [true, false], String(part))
+  await t.throwsAsync(render(), { message: /on by default if a binding has follow.*sync\.admission=false/ })
 })
 
 withCluster('invalid values are rejected with an error that names what is missing', async t => {

@@ -8,7 +8,7 @@ import test, { type ExecutionContext } from 'ava'
 import { decodeToken } from '../../actors/domain/token.ts'
 import type { ApiKeyView } from '../../runtime/core/contract/access-views.ts'
 import type { RequestView, WhoView } from '../../runtime/core/contract/request-views.ts'
-import type { TokenView } from '../../runtime/core/contract/views.ts'
+import type { GroupView, TokenView } from '../../runtime/core/contract/views.ts'
 import { ChildProgram } from '../kit/child-program.test.kit.ts'
 import { startCluster } from '../kit/cluster.test.kit.ts'
 import { type KubernetesApi, missingForKubernetes, startKubernetes } from '../kit/kubernetes-api.test.kit.ts'
@@ -217,6 +217,7 @@ withCluster('kube-sync may edit only its path, and changes wait for approval', a
   await api.call('POST', `/api/v1/namespaces/${app}/configmaps`, original)
   const sync = {
     name: 'prod',
+    admission: false,
     bindings: [{ group: 'web', namespace: app, configMap: 'web', follow: '/shop/web' }],
   }
   const manifests = [
@@ -261,6 +262,59 @@ withCluster('kube-sync may edit only its path, and changes wait for approval', a
   t.is(decodeToken(await stored('shop-token')).group, 'shop')
 })
 
+withCluster('a binding gets its Group and Namespace, and the running data commits at once', async t => {
+  const release = await openRelease(t, 'short')
+  const { app, run, konor } = release
+  const groupNamed = async (name: string) =>
+    (await (await release.call(`/api/v1/groups/${name}`)).json()) as GroupView
+  for (const name of ['web', 'own', 'other'])
+    await api.call('POST', `/api/v1/namespaces/${app}/configmaps`, {
+      metadata: { name },
+      data: { PORT: '80' },
+    })
+  // A group without nodes would commit at once under any policy.
+  const nodes = { cluster: 'konor-sync' }
+  await release.agent('prod', (await konor(['token', 'create', '--label=cluster=konor-sync'])).out.trim())
+  await pollUntil(
+    'the node is alive',
+    async () => (await konor(['get', 'nodes'])).out.includes('alive'),
+    LONG,
+  )
+  await konor(['config', 'set', '/other', 'PORT=81'])
+  const file = join(release.home, 'own.json')
+  writeFileSync(
+    file,
+    JSON.stringify(resource('Group', { name: 'other' }, { sets: ['/other'], policy: 'guarded', nodes })),
+  )
+  t.like(await konor(['apply', '-f', file]), { code: 0 })
+  const bindings = ['web', 'own', 'other'].map(name => ({
+    group: name,
+    namespace: app,
+    configMap: name,
+    follow: `/${name}`,
+  }))
+  const manifests = [resource('Group', { name: 'own' }, { sets: ['/own'], policy: 'gradual', nodes })]
+  await release.install({ enabled: null, manifests }, { sync: { bindings, admission: false } })
+  await run()
+  for (const name of ['web', 'own'])
+    await pollUntil(`${name} commits`, async () => (await groupNamed(name)).committed !== null, {
+      timeoutMs: 10_000,
+    })
+  t.like(await groupNamed('web'), {
+    sets: ['/web'],
+    policy: 'guarded-strict',
+    processes: ['kube-sync'],
+    selector: { labels: nodes },
+  })
+  await run()
+  t.is((await groupNamed('own')).policy, 'gradual')
+  t.like(await groupNamed('other'), { policy: 'guarded', committed: null })
+  const env = { KONOR_API_KEY: await release.stored('konor-sync-key', 'short') }
+  t.like(await konor(['config', 'set', '/web', 'PORT=82'], { env }), { code: 0 })
+  await pollUntil('the edit bakes', async () => (await groupNamed('web')).rollout?.revision === 2, LONG)
+  t.like(await groupNamed('web'), { committed: { revision: 1 }, rollout: { policy: 'guarded-strict' } })
+})
+
 withCluster('setup fails if the key of kube-sync may not view a followed group', async t => {
   const release = await openRelease(t, 'hidden')
   const bindings = [{ group: 'web', namespace: release.app, configMap: 'web', follow: '/shop/web' }]
@@ -272,7 +326,7 @@ withCluster('setup fails if the key of kube-sync may not view a followed group',
       { sets: ['/shop/web'], policy: 'eventual', nodes: { cluster: 'konor-sync' } },
     ),
   ]
-  await release.install({ manifests }, { sync: { bindings } })
+  await release.install({ manifests }, { sync: { bindings, admission: false } })
   t.regex(await release.run([], 2), /may not view the group web.*\/shop roles: \{ viewer: \[konor-sync\]/s)
 })
 

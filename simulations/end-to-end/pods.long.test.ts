@@ -18,6 +18,7 @@ import {
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
 import { testWithout } from '../kit/test-with.test.kit.ts'
+import { FOLLOWING_VALUES, SHORT_WAITS } from './pods-values.test.kit.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const CHART = join(ROOT, 'docs/install/helm/konorkestra')
@@ -204,7 +205,7 @@ withPods(
     const untilEvents = (pattern: string, count = 1) =>
       until(`[ "$(${inShop} describe configmap shop-config | grep -c '${pattern}')" -ge ${count} ]`)
 
-    await shell(`cd ${ROOT}\n${setup.replaceAll('REGISTRY/', '')}`)
+    await shell(`cd ${ROOT}\n${setup.replaceAll('REGISTRY/', '').replace(/^END$/m, `${SHORT_WAITS}END`)}`)
     await until('kubectl logs konor-sync-0 -c sync | grep "applied revision"')
     await untilEvents(' Committed ')
 
@@ -453,33 +454,6 @@ withPods('under kube-sync, a value that fails the requests of kept connections r
 })
 
 const PRODUCTION_README = join(ROOT, 'docs/examples/production/kubernetes/README.md')
-
-/** Declares the shop for a team that keeps its ConfigMap. */
-const FOLLOWING_VALUES = `
-sync:
-  admission: true
-  bindings:
-    - group: shop
-      namespace: web
-      configMap: shop
-      follow: /shop/config
-      canary: { deployment: shop, for: 30s, scrape: 8080/metrics }
-setup:
-  enabled: true
-  manifests:
-    - apiVersion: konorkestra/v1
-      kind: Namespace
-      metadata: { path: /shop }
-      spec: { approvals: 0, roles: { admin: [shop], viewer: [konor-sync] } }
-    - apiVersion: konorkestra/v1
-      kind: Policy
-      metadata: { name: shop, namespace: /shop }
-      spec: { uses: guarded-strict, with: { bake: 30s } }
-    - apiVersion: konorkestra/v1
-      kind: Group
-      metadata: { name: shop, namespace: /shop }
-      spec: { sets: [/shop/config], policy: shop, nodes: { cluster: konor-sync }, processes: [kube-sync] }
-`
 
 /** Starts what a team has before it installs the chart: a shop with traffic, a chat service and a certificate. */
 async function startTeam(): Promise<void> {

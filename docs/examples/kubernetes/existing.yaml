@@ -9,6 +9,11 @@ kind: Secret
 metadata: { name: shop-secrets }
 stringData: { PASSWORD: example }
 ---
+apiVersion: v1
+kind: Service
+metadata: { name: shop }
+spec: { selector: { app: shop }, ports: [{ port: 80 }] }
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: shop }

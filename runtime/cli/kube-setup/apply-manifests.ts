@@ -3,6 +3,7 @@ import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { messageHeaders, SETUP_MESSAGE } from '../../core/contract/change-message.ts'
 import type { RequestView } from '../../core/contract/request-views.ts'
 import { SOURCES_MEDIA_TYPE } from '../../core/contract/rest-terms.ts'
+import { RUNNING_IN_LABEL } from '../../core/contract/running-label.ts'
 import type { JobView } from '../../core/contract/views.ts'
 import type { ManifestSource } from '../../core/manifest/manifest-document.ts'
 import { printWarnings } from '../cli-io.ts'
@@ -47,12 +48,9 @@ export async function missingFollowedSets(
   bindings: readonly PlannedBinding[],
   sources: readonly ManifestSource[],
 ): Promise<readonly ManifestSource[]> {
-  const declared = sources
-    .flatMap(({ text }) => [...parseAllDocuments(text, { logLevel: 'silent' })])
-    .filter(document => document.get('kind') === 'ConfigSet')
-    .map(document => document.getIn(['metadata', 'path']))
+  const declared = declaredIn(sources, 'ConfigSet', 'path')
   const missing: ManifestSource[] = []
-  for (const { follow: path, namespace, configMap } of bindings) {
+  for (const { follow: path, group, namespace, configMap } of bindings) {
     if (path === undefined) continue
     const file = `the ConfigMap ${namespace}/${configMap}`
     if (declared.includes(path))
@@ -63,11 +61,24 @@ export async function missingFollowedSets(
       continue
     const original = await api('GET', `/api/v1/namespaces/${namespace}/configmaps/${configMap}`)
     const { data: entries = {} } = (original ?? {}) as { readonly data?: object }
-    missing.push(manifestOf(file, 'ConfigSet', path, { entries }))
+    const labels = original && { [RUNNING_IN_LABEL]: group }
+    missing.push(manifestOf(file, 'ConfigSet', { path, labels }, { entries }))
   }
   return missing
 }
 
-export function manifestOf(file: string, kind: string, path: string, spec: object): ManifestSource {
-  return { file, text: JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata: { path }, spec }) }
+/** Returns the names or the paths of the resources of one kind. */
+export function declaredIn(
+  sources: readonly ManifestSource[],
+  kind: string,
+  field: 'name' | 'path',
+): readonly unknown[] {
+  return sources
+    .flatMap(({ text }) => [...parseAllDocuments(text, { logLevel: 'silent' })])
+    .filter(document => document.get('kind') === kind)
+    .map(document => document.getIn(['metadata', field]))
+}
+
+export function manifestOf(file: string, kind: string, metadata: object, spec: object): ManifestSource {
+  return { file, text: JSON.stringify({ apiVersion: 'konorkestra/v1', kind, metadata, spec }) }
 }

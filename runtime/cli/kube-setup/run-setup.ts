@@ -15,6 +15,7 @@ import { sleep } from '../sleep.ts'
 import { applyManifests, missingFollowedSets } from './apply-manifests.ts'
 import { checkBindings, checkFollowedGroups, grantFollowedPaths } from './sync-access.ts'
 import { apiKeyFor, joinTokenFor } from './credentials.ts'
+import { missingGroups } from './followed-groups.ts'
 import { unlessRefused } from './refusals.ts'
 import { keepSecret, type SetupPorts } from './keep-secret.ts'
 import { readRootKey } from './read-root-key.ts'
@@ -90,6 +91,7 @@ async function runSteps(
       return applyManifests(ports, [
         ...sources,
         ...(await missingFollowedSets(ports, plan.bindings, sources)),
+        ...(await missingGroups(ports, plan, sources)),
       ])
     }))
   const clientWith = (key: string): Client => session.clientAt(client.url, key)

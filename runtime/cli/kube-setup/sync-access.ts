@@ -49,10 +49,15 @@ export async function grantFollowedPaths(
       )
     ports.print(`declaring the Namespace ${path}, in which the team ${team} is an editor`)
     await applyManifests(ports, [
-      manifestOf('sync.bindings', 'Namespace', path, {
-        ...(nearest === undefined && { approvals: 0 }),
-        roles: { editor: [team] },
-      }),
+      manifestOf(
+        'sync.bindings',
+        'Namespace',
+        { path },
+        {
+          ...(nearest === undefined && { approvals: 0 }),
+          roles: { editor: [team] },
+        },
+      ),
     ])
   }
 }

@@ -12,8 +12,6 @@ central:
   resources: { requests: { cpu: 250m, memory: 1Gi }, limits: { memory: 1Gi } }
 
 backup:
-  schedule: '0 3 * * *'
-  keep: 14d
-  # Holds 15 copies of the journal. Set a class that does not fail together with central's volume.
+  # Holds 15 daily copies of the journal. Set a class that does not fail together with central's volume.
   storage: { size: 10Gi, className: '' }
   resources: { requests: { cpu: 100m, memory: 256Mi }, limits: { memory: 1Gi } }

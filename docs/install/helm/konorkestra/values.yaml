@@ -65,11 +65,12 @@ central:
 
 # Backs up a single central with all its keys to a second volume. See docs/examples/production/kubernetes.
 backup:
-  # The schedule of a CronJob, such as '0 3 * * *'. If empty, the chart makes no backups.
-  schedule: ''
+  # The schedule of a CronJob, or '' for no backups. Defaults to '0 3 * * *', unless the journal is on NATS.
+  schedule: null
   # Each successful backup deletes this cluster's backups that are older.
   keep: 14d
   # The claim RELEASE-backups, which `helm uninstall` keeps. Choose a class that does not fail together with central's.
+  # With the default schedule, className defaults to central's.
   storage: { size: 10Gi, className: '' }
   # Name of a claim to use instead.
   existingClaim: ''
@@ -102,16 +103,17 @@ agents:
 # One agent with `konor kube-sync`, which gives the values of groups to existing workloads.
 # See docs/guides/operate/kubernetes-workloads.md.
 sync:
-  # Example: [{ group: shop-prod, namespace: shop, configMap: shop-config, secret: shop-secrets }]
+  # Example: [{ group: shop-prod, namespace: shop, configMap: shop-config, follow: /shop/shop-config }]
   # The chart creates a Role in each of these namespaces. Without bindings, it runs nothing.
-  # With canary: { deployment: web, for: 2m, scrape: 8080/metrics }, that Role may also create and delete pods.
-  # With follow: /shop/shop-config, each edit of the ConfigMap is applied to that ConfigSet.
+  # Unless a binding has canary: false, that Role may also create and delete pods.
+  # With follow, each edit of the ConfigMap is applied to that ConfigSet.
   bindings: []
   # Installs a MutatingAdmissionPolicy, so that deploys and Jobs get the group's values. This needs cluster rights.
   # Without it, each deploy first starts pods with the values of the original.
-  admission: false
+  # Defaults to true if a binding has follow.
+  admission: null
   # Lets kube-sync delete pods, so that a StatefulSet recovers after a rollback.
-  replaceStuckPods: false
+  replaceStuckPods: true
   # Name of a Secret whose key token holds a join token.
   tokenSecret: ''
   # For follow: name of a Secret whose key `key` holds an API key. Whoever may edit the ConfigMap gets its rights.
@@ -135,9 +137,11 @@ sync:
 
 # Jobs that apply manifests and create Secrets at each install and upgrade. See docs/guides/operate/kubernetes.md.
 # They also create the Secrets of kube-sync, unless you set sync.tokenSecret and sync.keySecret.
-# Its token has the label cluster=NAME, where NAME is sync.name. Its key is in the team RELEASE-sync.
+# They declare the Group and the Namespace of a binding with follow, unless these exist.
+# The token of kube-sync has the label cluster=NAME, where NAME is sync.name. Its key is in the team RELEASE-sync.
 setup:
-  enabled: false
+  # Defaults to true if this release has central, and kube-sync lacks one of these Secrets.
+  enabled: null
   # Konorkestra resources, or YAML texts, as with --set-file 'setup.manifests[0]=shop.konor.yaml'.
   manifests: []
   # API keys, each in the key `key` of a Secret. The namespace must exist, and defaults to that of the release.

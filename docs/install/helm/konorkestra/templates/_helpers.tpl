@@ -26,11 +26,32 @@ app.kubernetes.io/managed-by: {{ (index . 0).Release.Service }}
 {{- range (.Values.sync).bindings }}{{ if .follow }}true{{ end }}{{ end -}}
 {{- end -}}
 
+{{/* Not empty if the chart installs the admission policy. */}}
+{{- define "konor.admission" -}}
+{{- $given := (.Values.sync).admission -}}
+{{- if kindIs "bool" $given | ternary $given (include "konor.follows" .) }}true{{ end -}}
+{{- end -}}
+
+{{/* Not empty if the setup Jobs run. By default, they do if kube-sync lacks a Secret. */}}
+{{- define "konor.hasSetup" -}}
+{{- $given := (.Values.setup).enabled -}}
+{{- $sync := .Values.sync | default dict -}}
+{{- $lacksSecret := and $sync.bindings (or (not $sync.tokenSecret) (and (include "konor.follows" .) (not $sync.keySecret))) -}}
+{{- if kindIs "bool" $given | ternary $given (and .Values.setup .Values.central.enabled $lacksSecret) }}true{{ end -}}
+{{- end -}}
+
+{{/* Empty if the chart makes no backups. With --reuse-values, a release of an older chart has no `backup`. */}}
+{{- define "konor.backupSchedule" -}}
+{{- $given := (.Values.backup).schedule -}}
+{{- if kindIs "string" $given }}{{ $given }}
+{{- else if and .Values.backup .Values.central.enabled (not .Values.central.nats.url) }}0 3 * * *{{ end -}}
+{{- end -}}
+
 {{/* The name of a Secret of kube-sync, or empty. Argument: (list $ "key") or (list $ "token"). */}}
 {{- define "konor.syncSecret" -}}
 {{- $root := index . 0 -}}
 {{- $given := get $root.Values.sync (printf "%sSecret" (index . 1)) -}}
-{{- if $given }}{{ $given }}{{ else if ($root.Values.setup).enabled }}{{ include "konor.name" $root }}-sync-{{ index . 1 }}{{ end -}}
+{{- if $given }}{{ $given }}{{ else if include "konor.hasSetup" $root }}{{ include "konor.name" $root }}-sync-{{ index . 1 }}{{ end -}}
 {{- end -}}
 
 {{- define "konor.scheme" -}}

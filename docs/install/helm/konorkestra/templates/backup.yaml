@@ -1,5 +1,6 @@
-{{- /* With --reuse-values, a release of an older chart has no `backup`, and none of its defaults. */}}
-{{- if (.Values.backup).schedule }}
+{{- /* With --reuse-values, a release of an older chart has none of the defaults of `backup`. */}}
+{{- $schedule := include "konor.backupSchedule" . }}
+{{- if $schedule }}
 {{- $backup := .Values.backup }}
 {{- $name := printf "%s-backup" (include "konor.name" .) }}
 {{- $labels := include "konor.labels" (list . "backup") }}
@@ -19,7 +20,11 @@ metadata:
 spec:
   accessModes: [ReadWriteOnce]
   resources: { requests: { storage: {{ ($backup.storage).size | default "10Gi" | quote }} } }
-  {{- with ($backup.storage).className }}
+  {{- /* Central needs this claim, and its cluster may have no default class. The class of a claim cannot change. */}}
+  {{- $centralClass := .Values.central.storage.className }}
+  {{- $stored := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (include "konor.backupClaim" .) }}
+  {{- $sharesClass := empty $stored | ternary (not $backup.schedule) (eq (dig "spec" "storageClassName" "" $stored) $centralClass) }}
+  {{- with ($backup.storage).className | default (and $sharesClass $centralClass) }}
   storageClassName: {{ quote . }}
   {{- end }}
 ---
@@ -31,10 +36,11 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- $labels | nindent 4 }}
 spec:
-  schedule: {{ quote $backup.schedule }}
+  schedule: {{ quote $schedule }}
   concurrencyPolicy: Forbid
   jobTemplate:
     spec: {{- include "konor.backupJob" . | nindent 6 }}
+{{- if gt (int .Values.central.replicas) 0 }}
 ---
 # Central raises old-backup only after a first backup. This Job makes that backup, after the other hooks.
 apiVersion: batch/v1
@@ -48,6 +54,7 @@ metadata:
     helm.sh/hook-weight: "100"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 spec: {{- include "konor.backupJob" . | nindent 2 }}
+{{- end }}
 {{- end }}
 
 {{- define "konor.backupJob" -}}

@@ -176,7 +176,7 @@ spec:
             {{- if $central.settings }}
             - { name: settings, mountPath: /etc/konor/settings, readOnly: true }
             {{- end }}
-            {{- if (.Values.backup).schedule }}
+            {{- if include "konor.backupSchedule" . }}
             # For `konor restore`. This mount also binds the claim in central's zone.
             - { name: backups, mountPath: /backups }
             {{- end }}
@@ -193,7 +193,7 @@ spec:
         {{- if $central.settings }}
         - { name: settings, configMap: { name: {{ $name }}-settings } }
         {{- end }}
-        {{- if (.Values.backup).schedule }}
+        {{- if include "konor.backupSchedule" . }}
         - { name: backups, persistentVolumeClaim: { claimName: {{ include "konor.backupClaim" . | quote }} } }
         {{- end }}
         {{- range $central.extraVolumes }}

@@ -50,7 +50,7 @@ spec:
 {{- end -}}
 
 {{- /* With --reuse-values, a release of an older chart has no `setup`, and none of its defaults. ADR 68 explains the three Jobs. */}}
-{{- if (.Values.setup).enabled }}
+{{- if include "konor.hasSetup" . }}
 {{- if not .Values.central.enabled }}
 {{- fail "setup.enabled needs central.enabled: in another cluster, create the Secrets yourself" }}
 {{- end }}

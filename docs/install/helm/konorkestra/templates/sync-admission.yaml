@@ -1,5 +1,5 @@
 {{- /* agent/kube-sync/README.md describes the parameter that this policy reads. */}}
-{{- if and (.Values.sync).bindings (.Values.sync).admission }}
+{{- if and (.Values.sync).bindings (include "konor.admission" .) }}
 {{- $apiVersion := "" }}
 {{- range list "v1alpha1" "v1beta1" "v1" }}
 {{- if $.Capabilities.APIVersions.Has (printf "admissionregistration.k8s.io/%s/MutatingAdmissionPolicy" .) }}
@@ -7,7 +7,7 @@
 {{- end }}
 {{- end }}
 {{- if not $apiVersion }}
-{{- fail "sync.admission needs MutatingAdmissionPolicy, which this cluster does not serve: use Kubernetes 1.36, enable its feature gate and API, or set sync.admission=false. With helm template, add --api-versions admissionregistration.k8s.io/v1/MutatingAdmissionPolicy" }}
+{{- fail "sync.admission needs MutatingAdmissionPolicy, which this cluster does not serve. It is on by default if a binding has follow. Use Kubernetes 1.36, enable its feature gate and API, or set sync.admission=false, which lets a deploy bypass the canary. With helm template, add --api-versions admissionregistration.k8s.io/v1/MutatingAdmissionPolicy" }}
 {{- end }}
 {{- $name := printf "%s-sync.%s" (include "konor.name" .) .Release.Namespace }}
 {{- $labels := include "konor.labels" (list . "sync") }}

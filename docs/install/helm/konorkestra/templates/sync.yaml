@@ -56,7 +56,7 @@ rules:
   {{- else if $sync.replaceStuckPods }}
   - { apiGroups: [""], resources: [pods], verbs: [delete] }
   {{- end }}
-  {{- if $sync.admission }}
+  {{- if include "konor.admission" $ }}
   - { apiGroups: [batch], resources: [jobs, cronjobs], verbs: [list] }
   {{- end }}
   - { apiGroups: [""], resources: [serviceaccounts], verbs: [patch], resourceNames: {{ toJson $parameters }} }
