@@ -64,6 +64,8 @@ export function openRound(
   const expected = [...missing].flatMap(([process, count]) =>
     Array.from({ length: count }, () => ({ process, untilMs: deadlineMs })),
   )
+  // An instance that has just disconnected is one of those. Its return ends only one absence.
+  const others = expected.reduce((rest, { process }) => withoutAbsence(rest, process), absences)
   return finished({
     activation,
     deadlineMs,
@@ -74,7 +76,7 @@ export function openRound(
     orphaned: new Map(),
     restarts: new Map(),
     answers: new Map(),
-    absences: [...absences, ...expected],
+    absences: [...others, ...expected],
     result: null,
     isLate: false,
   })

@@ -76,3 +76,22 @@ test('a record pins at most PINNED_PROCESSES_MAX processes', t => {
   const driver = restarted(two, many)
   t.is(driver.disk.pinned?.owed.length, PINNED_PROCESSES_MAX)
 })
+
+test('a pinned process that restarts before the activation is awaited once, not until the deadline', t => {
+  const driver = new GroupDriver()
+  const wanted = { committed: one, candidate: { ...candidate(two, true), applyTimeoutMs: 810_000 } }
+  driver.desire({ committed: one })
+  driver.register(billing)
+  driver.desire(wanted)
+  driver.crash()
+  driver.register(again)
+  driver.send({ type: 'DISCONNECTED', registration: again }, { type: 'LINK_UP' })
+  driver.desire(wanted)
+  driver.pass(RECONNECT_MS)
+  const third = process('billing', '3')
+  driver.register(third)
+  driver.pass(90_000)
+  t.is(driver.report.progress?.phase, 'activated')
+  driver.acknowledge(third)
+  t.deepEqual(driver.report.progress, { revision: 2, phase: 'applied' })
+})
