@@ -62,7 +62,7 @@ export type LoadMode = (typeof LOAD_MODES)[number]
 export const CANARY_STATES = ['ready', 'judged'] as const
 export type CanaryState = (typeof CANARY_STATES)[number]
 
-/** The limit for `withoutAdmission`. */
+/** The limit for `withoutAdmission`, `unusedConfigMaps` and `otherSecrets`. */
 export const BINDING_NAME_LENGTH_MAX = 256
 
 /** Maximum number of drifted files that a process reports, and the length of each path. */
@@ -152,6 +152,10 @@ const processReportShape = wire.struct({
   paused: wire.flag,
   /** `NAMESPACE/NAME` of a followed ConfigMap that no admission policy serves. */
   withoutAdmission: wire.optional(wire.text(BINDING_NAME_LENGTH_MAX)),
+  /** `NAMESPACE/NAME` of each bound ConfigMap that no workload uses, separated by commas. */
+  unusedConfigMaps: wire.optional(wire.text(BINDING_NAME_LENGTH_MAX)),
+  /** The same for the Secrets that the bound workloads use, and that no binding has. */
+  otherSecrets: wire.optional(wire.text(BINDING_NAME_LENGTH_MAX)),
   /** The agent has flagged the process name: since this change, its requests are clearly worse than before. */
   failingSince: wire.optional(wire.revision),
   /** When those requests began to fail, by the agent's clock. */

@@ -324,10 +324,9 @@ export class GroupHost implements GroupService {
     })
   }
 
-  status(
-    registration: Registration,
-    { state, said, unhealthy, drifted, blocked, canary, idle, paused, withoutAdmission }: ProgramStatus,
-  ): void {
+  status(registration: Registration, reported: ProgramStatus): void {
+    const { state, said, unhealthy, drifted, blocked, canary, idle, paused } = reported
+    const { withoutAdmission, unusedConfigMaps, otherSecrets } = reported
     const status = {
       state,
       said: said && this.#runtimes.withoutSecrets(said),
@@ -340,6 +339,8 @@ export class GroupHost implements GroupService {
       ...(idle && { idle }),
       ...(paused && { paused }),
       ...(withoutAdmission && { withoutAdmission }),
+      ...(unusedConfigMaps && { unusedConfigMaps }),
+      ...(otherSecrets && { otherSecrets }),
     }
     this.#runtimes.get(registration.group)?.dispatch({ type: 'STATUS', registration, status })
   }

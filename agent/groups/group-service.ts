@@ -86,6 +86,8 @@ export interface ProgramStatus {
   readonly idle?: true
   readonly paused?: true | undefined
   readonly withoutAdmission?: string
+  readonly unusedConfigMaps?: string
+  readonly otherSecrets?: string
   readonly canary?: CanaryState
   /** The paths of its managed files that another writer changed. Never empty. */
   readonly drifted?: readonly string[] | undefined

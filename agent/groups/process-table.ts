@@ -427,6 +427,8 @@ function reportOf(one: ConnectedInstance | MissingProcess): ProcessReport {
     ...(status?.idle && { idle: status.idle }),
     ...(status?.paused && { paused: status.paused }),
     ...(status?.withoutAdmission && { withoutAdmission: status.withoutAdmission }),
+    ...(status?.unusedConfigMaps && { unusedConfigMaps: status.unusedConfigMaps }),
+    ...(status?.otherSecrets && { otherSecrets: status.otherSecrets }),
     ...(one.state !== 'gone' && one.restartRequired && { restartRequired: one.restartRequired }),
     ...traitsOf(one),
   }

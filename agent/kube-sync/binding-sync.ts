@@ -75,6 +75,8 @@ export class BindingSync {
   readonly binding: Binding
   /** Whether the last pass that could check found no admission policy. */
   lacksPolicy = false
+  /** The workloads and Jobs that used the ConfigMap or the Secret in the last pass that could check. */
+  users: readonly KubeObject[] | undefined
   readonly #namespace: NamespaceApi
   readonly #copies: StoredCopies
   readonly #admission: Admission
@@ -153,6 +155,7 @@ export class BindingSync {
     let blockers = verdicts.flatMap(({ blocker }) => blocker ?? [])
 
     const users = [...workloads, ...admission.jobs.filter(job => copies.some(copy => uses(job, copy)))]
+    this.users = users
     const hasPolicy = admission.state !== 'absent'
     const isUnpublished = hasPolicy && copies.some(one => !one.equalsOriginal && !admission.names(one.name))
     const targets = await this.#copies.store(copies, stored, users, blockers.length > 0 || isUnpublished)

@@ -10,6 +10,7 @@ import { BindingSync, type Delivery, type SyncResult } from './binding-sync.ts'
 import type { Binding } from './copies.ts'
 import type { CopyLineage } from './copy-lineage.ts'
 import { DefaultCanaries } from './default-canary.ts'
+import { escapesOf } from './escapes.ts'
 import { type FollowedSet, Follower } from './follower.ts'
 import { type CanarySummary, GroupCanaries, type Trial } from './group-canaries.ts'
 import { blockerAmong, isIdle, notesAmong, oldFaultAmong, whyPaused } from './group-verdict.ts'
@@ -389,6 +390,7 @@ class GroupSync {
       ...(blocked && { blocked }),
       ...(canary && { canary }),
       ...(this.#isIdle && { idle: true }),
+      ...escapesOf(this.#syncs, this.#options.bindings),
       ...(bypassed && {
         withoutAdmission: `${bypassed.namespace}/${bypassed.configMap}`.slice(0, BINDING_NAME_LENGTH_MAX),
       }),

@@ -14,6 +14,9 @@ export interface ProgramStatus {
   readonly paused?: true
   /** `NAMESPACE/NAME` of a followed ConfigMap that no admission policy serves. */
   readonly withoutAdmission?: string
+  /** As in `ProcessReport`. */
+  readonly unusedConfigMaps?: string
+  readonly otherSecrets?: string
   readonly canary?: CanaryState
 }
 
@@ -27,9 +30,11 @@ export function statusFields(
     idle,
     paused,
     withoutAdmission,
+    unusedConfigMaps,
+    otherSecrets,
   }: { readonly state: string; readonly said?: string | undefined } & Pick<
     ProgramStatus,
-    'blocked' | 'canary' | 'idle' | 'paused' | 'withoutAdmission'
+    'blocked' | 'canary' | 'idle' | 'paused' | 'withoutAdmission' | 'unusedConfigMaps' | 'otherSecrets'
   >,
   unhealthy: string | undefined,
   drifted: readonly string[],
@@ -41,6 +46,8 @@ export function statusFields(
     ...(idle && { idle }),
     ...(paused && { paused }),
     ...(withoutAdmission && { withoutAdmission }),
+    ...(unusedConfigMaps && { unusedConfigMaps }),
+    ...(otherSecrets && { otherSecrets }),
     ...(canary && { canary }),
     ...(unhealthy !== undefined && { unhealthy: unhealthy.slice(0, REASON_LENGTH_MAX).toWellFormed() }),
     ...(drifted.length > 0 && { drifted: [...drifted] }),

@@ -126,6 +126,8 @@ const socketRequestShape = wire.union(
       idle: wire.flag,
       paused: wire.flag,
       withoutAdmission: wire.optional(bindingNameShape),
+      unusedConfigMaps: wire.optional(bindingNameShape),
+      otherSecrets: wire.optional(bindingNameShape),
       canary: wire.optional(wire.oneOf(...CANARY_STATES)),
       drifted: wire.optional(driftedShape),
     }),

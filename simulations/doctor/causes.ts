@@ -6,12 +6,12 @@ import type { PolicyPlan } from '../cluster/topology.ts'
 import type { Value } from './doctor-stage.ts'
 import { type NodeSetup, nodesLike, SERVING, type Setup } from './setup.ts'
 
-/** The simulator never runs `konor run`, so real programs test `unloaded`. */
+/** The simulator runs neither `konor run` nor `kube-sync`, so real programs test these two codes. */
 type FailCode = Exclude<
   {
     [Code in GroupCode]: (typeof GROUP_CODES)[Code] extends { readonly fail: string } ? Code : never
   }[GroupCode],
-  'unloaded'
+  'unloaded' | 'unused-binding'
 >
 
 export interface Cause {

@@ -93,7 +93,7 @@ withCluster("the doctor's fixes for central work as printed in the chart's value
 
 withCluster('the production values install, and the backups outlive the release', async t => {
   await install(t, 'production', PRODUCTION)
-  await helm(t, 'uninstall', 'konor', '--namespace=production')
+  await helm(t, 'uninstall', 'konor', '--namespace=production', '--no-hooks')
   const claim = await api.call<{ metadata: { deletionTimestamp?: string } }>(
     'GET',
     '/api/v1/namespaces/production/persistentvolumeclaims/konor-backups',

@@ -7,6 +7,7 @@ interface KubeSyncFlags {
   readonly bindings: string
   readonly socket?: string
   readonly keepStuckPods?: boolean
+  readonly compare?: boolean
 }
 
 export function declareKubeSync(program: CliCommand): void {
@@ -21,6 +22,7 @@ export function declareKubeSync(program: CliCommand): void {
       'YAML list of { group, namespace, configMap, secret?, env?, canary?, follow? }',
     )
     .option('--keep-stuck-pods', "never delete a StatefulSet's stuck pod, even with the permission")
+    .option('--compare', 'only name each original ConfigMap whose data its pods do not run, and exit')
     .option('--socket <path>', 'agent socket (KONOR_SOCKET)')
     .example('konor kube-sync --bindings bindings.yaml', 'Keep the bound workloads up to date')
     .next('konor describe group GROUP shows what the rolling update waits for.')
@@ -33,6 +35,11 @@ export function declareKubeSync(program: CliCommand): void {
       const [stopped, ended] = [new AbortController(), new AbortController()]
       try {
         const api = await openKubeApi(ended.signal, nodeClock)
+        if (flags.compare === true) {
+          const { differingOriginals } = await import('../../../agent/kube-sync/escapes.ts')
+          for (const text of await differingOriginals(bindings, api)) io.note(`warning: ${text}`)
+          return
+        }
         for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => stopped.abort())
         protectOutput()
         const print = (line: string): void => io.note(line)

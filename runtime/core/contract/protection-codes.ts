@@ -52,6 +52,12 @@ export const GROUP_CODES = {
   'no-admission': {
     warn: 'A binding of `kube-sync` has `follow` and no admission policy, so a deploy bypasses the canary.',
   },
+  'unused-binding': {
+    fail: 'No workload uses the ConfigMap of a binding of `kube-sync`, for example after Kustomize renamed it.',
+  },
+  'other-secrets': {
+    note: 'A workload of `kube-sync` uses a Secret that no binding has, so its edits reach the pods without a rollout.',
+  },
   'refusals-ignored': { warn: '`onRefusals` is not `rollback`.' },
   'routes-ignored': { warn: '`onBrokenRoute` is not `rollback`.' },
   'no-routes': { warn: 'A service counts requests but no routes.' },

@@ -71,6 +71,8 @@ test("a service's reports decide the level of its findings", async t => {
     [{ countsStopped: true }, 4, 'warn uncounted'],
     [{ countsStopped: true }, 3, ''],
     [{ withoutAdmission: 'shop/config' }, 1, 'warn no-admission'],
+    [{ unusedConfigMaps: 'shop/config' }, 1, 'fail unused-binding'],
+    [{ otherSecrets: 'shop/db,shop/tls' }, 1, 'note other-secrets'],
     [{ withoutRoutes: true }, 1, 'warn no-routes'],
     [{ withoutDurations: true }, 1, 'note no-durations'],
     [{ ends: 'abrupt' }, 2, 'warn unclean-exit'],

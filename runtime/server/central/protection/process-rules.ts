@@ -89,6 +89,26 @@ export const PROCESS_RULES = {
     }
   },
 
+  'unused-binding': facts => {
+    const names = kubeNames(facts, 'unusedConfigMaps')
+    if (names === undefined) return undefined
+    return {
+      level: 'fail',
+      text: `no workload uses the bound ConfigMap ${names}, so edits of the ConfigMap that the pods read bypass every rollout. Correct the binding, or stop Kustomize from renaming it`,
+      fix: 'generatorOptions: { disableNameSuffixHash: true } # in kustomization.yaml, if it generates the ConfigMap',
+    }
+  },
+
+  'other-secrets': facts => {
+    const names = kubeNames(facts, 'otherSecrets')
+    if (names === undefined) return undefined
+    return {
+      level: 'note',
+      text: `the workloads also use the Secret ${names}, whose edits reach the pods without a rollout`,
+      fix: 'secret: NAME # in the binding, with its values sealed in the group',
+    }
+  },
+
   'no-routes': facts =>
     watchedServices(facts).flatMap(({ process, reports }) => {
       const without = reports.filter(one => one.withoutRoutes)
@@ -240,4 +260,13 @@ export function acceptLine(facts: GroupFacts, code: GroupCode, condition: string
   const isOneOfMany = process !== undefined && Math.max(processes.length, servicesOf(facts).length) > 1
   const risks = [...new Set([...acceptRisks, isOneOfMany ? `${code}:${process}` : code])]
   return `acceptRisks: [${risks.map(one => quotedName(one, 'yaml')).join(', ')}] # only if ${condition}`
+}
+
+function kubeNames({ services }: GroupFacts, field: 'unusedConfigMaps' | 'otherSecrets'): string | undefined {
+  const names = services.flatMap(({ reports }) =>
+    reports.flatMap(one =>
+      one[field] ? `${visibleText(one[field]).replaceAll(',', ', ')} on ${one.node}` : [],
+    ),
+  )
+  return names.length === 0 ? undefined : formatNames(names, NAMES_MAX)
 }

@@ -110,6 +110,8 @@ export function processViews(subscription: SubscriptionContext): readonly Proces
       idle: _idle,
       paused: _paused,
       withoutAdmission: _withoutAdmission,
+      unusedConfigMaps: _unusedConfigMaps,
+      otherSecrets: _otherSecrets,
       failingSince: _failingSince,
       failingAtMs: _failingAtMs,
       failingPercent: _failingPercent,
