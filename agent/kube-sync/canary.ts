@@ -20,6 +20,8 @@ const CREATE_EVERY_MS = 10_000
 const SKIP_AFTER_MS = 60_000
 /** The wait for the first responses gets this share of the spare time. The rolling update needs the rest. */
 const ANSWERS_SHARE = 1 / 3
+/** Under `follow`, a deploy may wait too. With the default `for`, the canary then ends inside Helm's timeout. */
+const FOLLOWED_ANSWERS_WAIT_MS = 90_000
 
 export interface TrialTerms {
   readonly revision: number
@@ -188,7 +190,8 @@ export class Canary {
     if (mark.ignoreRequests) return waiting ?? { notes: [`${passed}: its requests were ignored`] }
 
     const { onRefusals } = mark
-    const progressTimeoutMs = ANSWERS_SHARE * (deadlineMs - forMs)
+    const waitMsMax = this.binding.follow === undefined ? Infinity : FOLLOWED_ANSWERS_WAIT_MS
+    const progressTimeoutMs = Math.min(ANSWERS_SHARE * (deadlineMs - forMs), waitMsMax)
     const rules = { ...this.settings, bakeMs: forMs, onRefusals, progressTimeoutMs }
     watch.requests ??= new CanaryRequests(rules, { scrape: scrapeWith(clock), api }, nowMs)
     const { verdict, text, isUnjudged = false, warnings = [] } = watch.requests.finding

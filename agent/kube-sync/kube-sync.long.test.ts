@@ -177,6 +177,23 @@ withKubernetes('counts the restarts of a bake that happened while it was down', 
   )
 })
 
+withKubernetes('the doctor names other Secrets, and fails a binding after a rename', async t => {
+  const { cluster, call, start } = await bindNamespace(t, kube, 'renamed', undefined, { secret: undefined })
+  const untilFinding = (pattern: RegExp) =>
+    pollUntil(
+      `the doctor reports ${pattern}`,
+      async () => pattern.test((await cluster.konor('doctor', 'shop', '-o', 'json')).stdout),
+      LONG_POLL_OPTIONS,
+    )
+  await call('POST', 'deployments', deployment('web'))
+  start()
+  await untilFinding(/also use the Secret renamed\/secrets on n1/)
+  t.notRegex((await cluster.konor('doctor', 'shop')).stdout, /unused-binding/)
+  const renamed = JSON.stringify(deployment('web')).replace('"config"', '"config-7g2hk5m9bt"')
+  await call('PATCH', 'deployments/web', JSON.parse(renamed))
+  await untilFinding(/no workload uses the bound ConfigMap renamed\/config on n1/)
+})
+
 withKubernetes('passes idle workloads untested, and restores what Helm and kubectl reset', async t => {
   const { cluster, call, modeOf, set, start, untilPods } = await bindNamespace(t, kube, 'tools')
   const chart = tempDir(t)

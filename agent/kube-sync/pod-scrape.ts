@@ -56,7 +56,8 @@ export function endpointOf(pod: KubeObject, configured?: string): string | undef
     name => pod.metadata.annotations?.[`prometheus.io/${name}`],
   )
   if (scrape === 'false' || (scrape !== 'true' && port === undefined)) return undefined
-  return `${port ?? containersOf(pod).flatMap(one => one.ports ?? [])[0]?.containerPort}/${path.replace(/^\//, '')}`
+  const [first] = containersOf(pod).flatMap(one => one.ports ?? [])
+  return `${port ?? first?.containerPort}/${path.replace(/^\//, '')}`
 }
 
 /** Returns a URL on the pod's own address, or the problem. */
