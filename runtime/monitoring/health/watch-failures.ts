@@ -79,7 +79,7 @@ function watchGroup(
   return {
     alerts: [
       ...afterUrgentAlert(at, nodes),
-      ...unhealthyNodesAlert(at, nodes),
+      ...(forgetsSymptoms && !isRaised('unhealthy-nodes') ? [] : unhealthyNodesAlert(at, nodes)),
       ...(page ? [alertOf(page, wallMs)] : []),
     ],
     failure,
