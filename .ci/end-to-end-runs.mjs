@@ -44,6 +44,7 @@ const TESTS = [
     'a deploy that*',
     'an edit waits*',
   ],
+  ['kube-sync', 'agent/kube-sync/upgrade-hold'],
   ['partitions', 'simulations/end-to-end/partitions', 'leader-unreachable*'],
   ['upgrades', 'simulations/end-to-end/upgrades'],
   ['upgrades', 'simulations/end-to-end/running-upgrade'],

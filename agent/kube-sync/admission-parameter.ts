@@ -2,11 +2,15 @@
 
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import type { Binding, Copy } from './copies.ts'
-import { holderAt, idOf, referencesTo, uses } from './references.ts'
+import { holderAt, idOf, outdatedIn, referencesTo, uses } from './references.ts'
+import { changedKeys, digestsOf, type ReleaseRecord } from './release-record.ts'
+import type { Upgrade } from './upgrade-hold.ts'
 
 const CURRENT = 'konorkestra/current.'
 const COMMITTED = 'konorkestra/committed.'
-/** A parameter has eight lists of keys, and Kubernetes allows 256 KiB of annotations. */
+const DIRECT = 'konorkestra/direct.'
+const RECORD = 'konorkestra/release'
+/** A parameter has at most eight lists of keys, and Kubernetes allows 256 KiB of annotations. */
 const KEYS_LENGTH_MAX = 30_000
 /** A workload that does not fit moves to the current copy at its next deploy. */
 const KEPT_LENGTH_MAX = 5_000
@@ -14,17 +18,29 @@ const KEPT_LENGTH_MAX = 5_000
 export type Settings = Readonly<Record<string, string>>
 
 /** Describes one copy. `isStored` is false if the original takes its place. */
-export function settingsOf(copy: Copy, isStored: boolean, workloads: readonly KubeObject[]): Settings {
+export function settingsOf(
+  copy: Copy,
+  isStored: boolean,
+  workloads: readonly KubeObject[],
+  others: readonly Copy[] = [],
+): Settings {
   const { kind, content, passed, withheld = [] } = copy
   if (!isStored) return { [kind]: copy.original, ...keptSetting(copy, workloads) }
-  if (copy.isFollowed) return { [kind]: copy.name, ...keptSetting(copy, workloads) }
-  const copied = new Set(Object.keys({ ...content.data, ...content.binaryData }))
-  const keys = [...copied, ...withheld].sort().join()
   const except = workloads
     .filter(one => copy.equalsOriginal && referencesTo(copy, one).some(({ name }) => name === copy.original))
+    // A workload that restarts anyway leaves the original Secret, which the next upgrade may change.
+    .filter(one => !copy.isFollowed || outdatedIn(one, others).length === 0)
     .map(idOf)
-  return {
+  const common = {
     [kind]: copy.name,
+    ...(except.length > 0 && { [`${kind}.except`]: except.join() }),
+    ...keptSetting(copy, workloads),
+  }
+  if (copy.isFollowed) return common
+  const copied = new Set(Object.keys({ ...content.data, ...content.binaryData }))
+  const keys = [...copied, ...withheld].sort().join()
+  return {
+    ...common,
     ...(keys.length <= KEYS_LENGTH_MAX && {
       [`${kind}.keys`]: keys,
       ...(passed && {
@@ -33,9 +49,41 @@ export function settingsOf(copy: Copy, isStored: boolean, workloads: readonly Ku
       }),
     }),
     ...(withheld.length === 0 && { [`${kind}.complete`]: 'true' }),
-    ...(except.length > 0 && { [`${kind}.except`]: except.join() }),
-    ...keptSetting(copy, workloads),
   }
+}
+
+export function recordIn(annotations: Settings): ReleaseRecord | undefined {
+  try {
+    return JSON.parse(annotations[RECORD] ?? '') as ReleaseRecord
+  } catch {
+    return undefined
+  }
+}
+
+/** Replaces the record, and the settings for pods that read their release's values from the originals. */
+export function withUpgrade(
+  annotations: Settings,
+  upgrade: Upgrade | undefined,
+  copies: readonly Copy[],
+): Settings {
+  if (upgrade === undefined) return annotations
+  const direct = copies.flatMap(copy => Object.entries(directSettings(copy, upgrade)))
+  return Object.fromEntries([
+    ...Object.entries(annotations).filter(([key]) => !key.startsWith(DIRECT)),
+    ...direct.map(([key, text]) => [DIRECT + key, text]),
+    [RECORD, JSON.stringify(upgrade.record)],
+  ])
+}
+
+/** A key that the group has replaced or removed keeps the group's value, so such a pod gets a kill switch too. */
+function directSettings(copy: Copy, { record }: Upgrade): Settings {
+  const { kind, content, withheld = [] } = copy
+  const data = { ...content.data, ...content.binaryData }
+  const replaced = kind === 'ConfigMap' ? changedKeys(record.digests, digestsOf(data)) : withheld
+  const keys = [...new Set([...Object.keys(data), ...replaced])].sort()
+  if (keys.join().length > KEYS_LENGTH_MAX) return { [kind]: copy.original }
+  const passed = copy.passed?.keys.toSorted() ?? keys.filter(key => !replaced.includes(key))
+  return { [kind]: copy.name, [`${kind}.keys`]: keys.join(), [`${kind}.passed`]: passed.join() }
 }
 
 /** Lists the keys too, so that a deploy that reads another key gets the current copy. */

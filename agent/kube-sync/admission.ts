@@ -1,12 +1,14 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
-import { annotationsOf, deletedJobs, settingsOf } from './admission-parameter.ts'
+import { annotationsOf, deletedJobs, recordIn, settingsOf, withUpgrade } from './admission-parameter.ts'
 import type { Binding, Copy } from './copies.ts'
 import { MANAGER } from './kube-api.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
 import { uses } from './references.ts'
+import type { ReleaseRecord } from './release-record.ts'
 import { MANAGED_BY } from './stored-copies.ts'
+import type { Upgrade } from './upgrade-hold.ts'
 
 const POLICY_BINDINGS = 'mutatingadmissionpolicybindings?labelSelector=app.kubernetes.io/name%3Dkonorkestra'
 /** How often an idle binding checks for the policy, and lists the Jobs. */
@@ -24,6 +26,7 @@ export interface Publication {
   /** The copies that exist in the cluster. */
   readonly targets: readonly Copy[]
   readonly workloads: readonly KubeObject[]
+  readonly upgrade?: Upgrade | undefined
 }
 
 /** Detects the chart's admission policy, and maintains its parameter for one binding. */
@@ -50,11 +53,15 @@ export class Admission {
     return Object.values(this.#parameter?.metadata.annotations ?? {}).includes(copy)
   }
 
-  /** Starts a pass. */
-  async read(activation: number): Promise<void> {
+  get record(): ReleaseRecord | undefined {
+    return recordIn(this.#parameter?.metadata.annotations ?? {})
+  }
+
+  /** Starts a pass. With `isShared`, another instance writes the parameter. */
+  async read(activation: number, isShared = false): Promise<void> {
     const atMs = this.#ports.clock.monotonicMs()
     const isFresh = activation === this.#refreshed.activation && atMs < this.#refreshed.atMs + REFRESH_MS
-    if (isFresh && this.state !== 'lagging') return
+    if (isFresh && this.state !== 'lagging') return isShared ? this.#probe(false) : undefined
     await this.#probe(false)
     if (this.#parameter === undefined && (await this.#create().catch(ignoreRefusal))) await this.#probe(true)
     const jobs = this.state === 'absent' ? [] : await this.#namespace.list(['CronJob', 'Job'])
@@ -65,16 +72,17 @@ export class Admission {
   }
 
   /** Also writes the parameter without a policy, so that a new policy starts with the right names. */
-  async publish({ revision, committedRevision, copies, targets, workloads }: Publication): Promise<void> {
+  async publish(publication: Publication): Promise<void> {
+    const { revision, committedRevision, copies, targets, workloads, upgrade } = publication
     if (this.#parameter === undefined) return
     const current: Record<string, string> = { revision: String(revision) }
     for (const copy of copies) {
-      Object.assign(current, settingsOf(copy, targets.includes(copy), workloads))
+      Object.assign(current, settingsOf(copy, targets.includes(copy), workloads, copies))
       if (this.jobs.some(one => uses(one, copy)) && !workloads.some(one => uses(one, copy)))
         current[`${copy.kind}.onlyJobs`] = 'true'
     }
     const { annotations = {} } = this.#parameter.metadata
-    const value = annotationsOf(annotations, current, committedRevision)
+    const value = withUpgrade(annotationsOf(annotations, current, committedRevision), upgrade, copies)
     if (isDeepStrictEqual(value, annotations)) return
     const writing = this.#namespace.patch(this.#parameter, [
       { op: 'add', path: '/metadata/annotations', value },

@@ -5,6 +5,7 @@ import { Admission } from './admission.ts'
 import type { StagedCopies } from './canary.ts'
 import { hasCanary, leftoverWarnings } from './canary-template.ts'
 import type { Binding, Copy } from './copies.ts'
+import { HeldDeployment, isHeld } from './held-deployment.ts'
 import { type BoundObjects, withKeptSources } from './kept-sources.ts'
 import { type Blocker, isPodOf, reachOf, whyIdle } from './workloads.ts'
 import { CopyLineage } from './copy-lineage.ts'
@@ -12,9 +13,10 @@ import { crashCountsOf } from './missed-crashes.ts'
 import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
 import { isLive, isReady } from './pod-failures.ts'
 import type { ServingPod } from './pod-requests.ts'
-import { outdatedIn, uses } from './references.ts'
+import { idOf, outdatedIn, uses } from './references.ts'
 import { RolloutCheckpoint } from './rollout-checkpoint.ts'
 import { StoredCopies } from './stored-copies.ts'
+import { type Upgrade, UpgradeHold } from './upgrade-hold.ts'
 import { LAGGING, WorkloadUpdates } from './workload-updates.ts'
 import { WorkloadVerdicts } from './workload-verdicts.ts'
 import type { FormerKey } from '../../runtime/network/links/former-keys.ts'
@@ -58,6 +60,9 @@ interface Reading extends BoundObjects {
   readonly all: readonly KubeObject[]
   readonly copies: readonly Copy[]
   readonly warnings: readonly string[]
+  readonly upgrade: Upgrade | undefined
+  /** By ID. For each of them, `workloads` has the template that gets the values. */
+  readonly onHold: ReadonlyMap<string, HeldDeployment>
 }
 
 export function blockerFrom(thrown: unknown): Blocker {
@@ -70,6 +75,14 @@ export function blockerFrom(thrown: unknown): Blocker {
   }
 }
 
+/** With a hold, pods must not read the Secret of an upgrade before its ConfigMap. */
+function followed(copy: Copy, upgrade: Upgrade | undefined): Copy {
+  if (upgrade === undefined || copy.kind !== 'Secret') return copy
+  const { isPending, secret, originalSecret, workloads } = upgrade
+  const isAhead = isPending && secret !== originalSecret && workloads.some(one => uses(one, copy))
+  return { ...copy, isFollowed: true, equalsOriginal: copy.equalsOriginal && !isAhead }
+}
+
 /** Moves the workloads of one binding toward a revision. Every write can be repeated. */
 export class BindingSync {
   readonly binding: Binding
@@ -78,6 +91,8 @@ export class BindingSync {
   /** The workloads and Jobs that used the ConfigMap or the Secret in the last pass that could check. */
   users: readonly KubeObject[] | undefined
   readonly #namespace: NamespaceApi
+  readonly #ports: SyncPorts
+  readonly #hold: UpgradeHold | undefined
   readonly #copies: StoredCopies
   readonly #admission: Admission
   readonly #updates: WorkloadUpdates
@@ -93,6 +108,8 @@ export class BindingSync {
     this.binding = binding
     this.#lineage = new CopyLineage(binding.follow !== undefined)
     this.#namespace = new NamespaceApi(binding.namespace, ports.api)
+    this.#ports = ports
+    if (binding.follow !== undefined) this.#hold = new UpgradeHold(binding, this.#namespace, ports)
     this.#copies = new StoredCopies(binding, this.#namespace, ports)
     this.#checkpoint = new RolloutCheckpoint(binding.configMap, this.#namespace, this.#copies, ports)
     for (const name of [binding.configMap, binding.secret ?? []].flat()) originals.set(name, this.#lineage)
@@ -117,30 +134,74 @@ export class BindingSync {
 
   /** Creates the copies of a revision. It changes no workload, and not the admission parameter. */
   async stage(delivery: Delivery): Promise<StagedCopies> {
-    const { copies, stored, workloads } = await this.#read(delivery)
-    return { copies, targets: await this.#copies.store(copies, stored, workloads, true) }
+    const { copies, stored, workloads, onHold, upgrade } = await this.#read(delivery, true)
+    const held = workloads
+      .filter(one => onHold.has(idOf(one)))
+      .map(deployment => ({ deployment, isUpgrade: upgrade?.releases.includes(idOf(deployment)) === true }))
+    return { copies, held, targets: await this.#copies.store(copies, stored, workloads, true) }
   }
 
-  async #read({ snapshot, committedRevision, formerKeys }: Delivery): Promise<Reading> {
-    await this.#admission.read(snapshot.activation)
+  async #read(delivery: Delivery, isStaging = false): Promise<Reading> {
+    const { snapshot, committedRevision, formerKeys } = delivery
+    await this.#admission.read(snapshot.activation, isStaging && this.#hold !== undefined)
     this.lacksPolicy = this.#admission.state === 'absent'
     const all = await this.#namespace.list(['Deployment', 'StatefulSet', 'DaemonSet'])
     const stored = await this.#copies.list()
-    const consumers = [...all, ...this.#admission.jobs]
-    const derived = await this.#copies.copiesOf(snapshot, stored, consumers, committedRevision, formerKeys)
-    const workloads = all.filter(
+    const paused = all.filter(isHeld)
+    const replicaSets = await this.#namespace.selectedBy('ReplicaSet', paused)
+    const onHold = new Map(paused.map(one => [idOf(one), new HeldDeployment(one, replicaSets)]))
+    const hold = this.lacksPolicy ? undefined : this.#hold
+    const upgrade = await hold?.read(delivery, this.#admission.record, all, onHold)
+    const views = all.map(one => {
+      const isFreed = upgrade !== undefined && hold?.frees(upgrade, one) === true
+      return onHold.get(idOf(one))?.[isFreed ? 'released' : 'serving'] ?? one
+    })
+    const consumers = [...views, ...this.#admission.jobs]
+    const derived = await this.#copies.copiesOf(
+      snapshot,
+      stored,
+      consumers,
+      committedRevision,
+      formerKeys,
+      upgrade?.secret,
+    )
+    const workloads = views.filter(
       one => !one.metadata.deletionTimestamp && derived.copies.some(copy => uses(one, copy)),
     )
     const cluster = { workloads, stored, pods: await this.#namespace.selectedBy('Pod', workloads) }
-    const copies = derived.copies.map(copy => withKeptSources(this.binding, copy, cluster))
-    return { ...cluster, all, copies, warnings: derived.warnings }
+    const copies = derived.copies.map(copy => withKeptSources(this.binding, followed(copy, upgrade), cluster))
+    return { ...cluster, all, copies, upgrade, onHold, warnings: derived.warnings }
+  }
+
+  /** Moves the workloads to the copies, after the parameter has their names. */
+  async #move(
+    { workloads, pods, copies, upgrade, onHold }: Reading,
+    targets: readonly Copy[],
+  ): Promise<Blocker[]> {
+    const { state } = this.#admission
+    const isChanging =
+      state === 'active' && upgrade !== undefined && (await this.#hold?.apply(upgrade)) === true
+    if (isChanging || (upgrade?.rolledBack.length ?? 0) > 0)
+      return [{ why: 'the workloads: their update is starting', isFinal: false }]
+    const free = workloads.filter(one => !onHold.has(idOf(one)))
+    const hasOnlyHeld = free.length === 0 && workloads.length > 0
+    const blockers = hasOnlyHeld ? [] : await this.#updates.pointAtCopies(free, copies, targets, state)
+    for (const id of workloads.map(idOf)) {
+      const blocker =
+        upgrade?.releases.includes(id) === true
+          ? LAGGING
+          : await onHold.get(id)?.update({ copies, targets, pods }, this.#namespace, this.#ports)
+      if (blocker !== undefined) blockers.push(blocker)
+    }
+    return blockers
   }
 
   async #pass(delivery: Delivery): Promise<SyncResult> {
     const { snapshot, committedRevision, isMitigation, keepsCopies = false } = delivery
     const { namespace } = this.binding
     const admission = this.#admission
-    const { all, stored, workloads, pods, copies, ...derived } = await this.#read(delivery)
+    const reading = await this.#read(delivery)
+    const { all, stored, workloads, pods, copies, upgrade } = reading
     const checkpoint = await this.#checkpoint.read()
     if (this.#lineage.steps.length === 0) this.#lineage.steps = checkpoint?.steps ?? []
     this.#lineage.observe(snapshot.digest, copies)
@@ -161,11 +222,19 @@ export class BindingSync {
     const targets = await this.#copies.store(copies, stored, users, blockers.length > 0 || isUnpublished)
     // The policy's cache may still have the names from before this pass.
     const unnamed = stored.filter(({ metadata }) => !admission.names(metadata.name))
-    await admission.publish({ revision: snapshot.revision, committedRevision, copies, targets, workloads })
+    if (upgrade !== undefined) await this.#hold?.prepare(upgrade, admission.record, copies)
+    await admission.publish({
+      revision: snapshot.revision,
+      committedRevision,
+      copies,
+      targets,
+      workloads,
+      upgrade,
+    })
     // No update can start until the policy has the new names, so that wait is no evidence against the values.
     if (admission.state === 'lagging' && !workloads.every(isCurrent))
       blockers = blockers.filter(({ isFinal }) => isFinal)
-    blockers.unshift(...(await this.#updates.pointAtCopies(workloads, copies, targets, admission.state)))
+    blockers.unshift(...(await this.#move(reading, targets)))
     if (blockers.length === 0 && admission.state !== 'lagging' && !keepsCopies)
       await this.#copies.prune(unnamed, copies, all)
 
@@ -193,7 +262,7 @@ export class BindingSync {
     const warnings = [
       ...empty.map(one => `${whyIdle(one)}, so it tests no change`),
       ...held.map(one => `${whyIdle(one)}, so its pods keep other values`),
-      ...derived.warnings,
+      ...reading.warnings,
       ...leftoverWarnings(this.binding, pods),
     ]
     if (admission.state === 'lagging') warnings.push(LAGGING.why)

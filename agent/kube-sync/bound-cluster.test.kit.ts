@@ -39,6 +39,7 @@ export async function installPolicy(
     CHART,
     `--kubeconfig=${kubeconfig}`,
     '--set=central.enabled=false,sync.tokenSecret=token,sync.admission=true',
+    '--set=sync.url=http://central.invalid:7600,sync.keySecret=key',
     `--set-json=sync.bindings=${JSON.stringify(bindings)}`,
   ])
 }
@@ -67,8 +68,9 @@ export async function bindNamespace(
   /** The container status of the pods with each `MODE`. The default is a ready container. */
   const statuses = new Map<string | undefined, object>()
   const missingKeyOf = async ({ spec }: KubeObject) => {
-    const { name, key } = Object(spec).containers[0].env?.[0]?.valueFrom?.configMapKeyRef ?? {}
-    const source = name === undefined ? undefined : await call('GET', `configmaps/${name}`)
+    const { name, key, optional } = Object(spec).containers[0].env?.[0]?.valueFrom?.configMapKeyRef ?? {}
+    const source =
+      name === undefined || optional === true ? undefined : await call('GET', `configmaps/${name}`)
     if (source === undefined || key in (source.data ?? {})) return {}
     const waiting = { reason: 'CreateContainerConfigError', message: `couldn't find key ${key}` }
     return { ready: false, state: { waiting } }

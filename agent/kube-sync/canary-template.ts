@@ -2,12 +2,16 @@
 
 import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import { withoutKeys } from '../run/entries-as-environment.ts'
 import type { Binding, Copy } from './copies.ts'
 import { START_MS } from './pod-failures.ts'
 import { holderAt, outdatedIn, targetOf } from './references.ts'
 
 /** Its value identifies the binding. */
 export const CANARY_LABEL = 'konorkestra/canary'
+/** The prefixes of two annotations of a pod template. Each ends with the ID of a binding. */
+export const HELD = 'konorkestra/held-'
+export const DIRECT = 'konorkestra/direct-'
 /** A host name has 63 characters, and the suffix has 18. */
 const PREFIX_LENGTH_MAX = 45
 
@@ -33,6 +37,12 @@ export function leftoverWarnings(binding: Binding, pods: readonly KubeObject[]):
 
 export function templateOf({ spec }: KubeObject): KubeObject {
   return Object(spec?.['template'])
+}
+
+export function markersOf(workload: KubeObject): readonly string[] {
+  return Object.keys(templateOf(workload).metadata?.annotations ?? {}).filter(
+    key => key.startsWith(HELD) || key.startsWith(DIRECT),
+  )
 }
 
 /** Returns why an extra pod could harm the application. */
@@ -64,7 +74,8 @@ export function canaryPodOf(
     metadata: {
       name: `${name.slice(0, PREFIX_LENGTH_MAX).replace(/\.$/, '')}-canary-${hash}`,
       labels: { ...metadata.labels, [CANARY_LABEL]: label },
-      annotations: { ...metadata.annotations },
+      // With a marker, admission would give the pod the committed copies.
+      annotations: withoutKeys(metadata.annotations ?? {}, markersOf(deployment)),
       ownerReferences: [owner],
     },
     spec: { ...spec, activeDeadlineSeconds: Math.ceil((forMs + START_MS) / 1_000) },

@@ -35,6 +35,8 @@ export interface StagedCopies {
   readonly copies: readonly Copy[]
   /** Those that exist in the cluster. */
   readonly targets: readonly Copy[]
+  /** The held Deployments, with the template to test. `isUpgrade`: that template came with the candidate's edit. */
+  readonly held?: readonly { readonly deployment: KubeObject; readonly isUpgrade: boolean }[]
 }
 
 /** The canary has passed, or was not needed. */
@@ -107,7 +109,12 @@ export class Canary {
   async pass(terms: TrialTerms, staged: StagedCopies): Promise<Blocker | Clearance> {
     const { revision, deadlineMs = Infinity } = terms
     const { forMs } = this.settings
-    const [deployment] = await this.#namespace.named('Deployment', this.settings.deployment)
+    const views = staged.held?.filter(one => one.deployment.metadata.name === this.settings.deployment)
+    const held = views?.find(({ isUpgrade }) => isUpgrade) ?? views?.[0]
+    const isUpgrade = held?.isUpgrade === true
+    const [deployment] = held
+      ? [held.deployment]
+      : await this.#namespace.named('Deployment', this.settings.deployment)
     if (deployment?.spec?.['replicas'] === 0)
       return { warnings: [`no canary pod ran, because ${this.#deployment} has no replicas`] }
     const problem = this.#problemOf(deployment)
@@ -130,7 +137,9 @@ export class Canary {
     // A pod that was drained, preempted or has expired is replaced.
     await this.sweep(pod === undefined || isLive(pod) ? wanted.metadata.name : undefined)
     const found =
-      pod === undefined ? await this.#create(wanted) : this.#judge(terms, staged, { pod, deployment, ready })
+      pod === undefined
+        ? await this.#create(wanted)
+        : this.#judge(terms, staged, { pod, deployment, ready, isUpgrade })
     const nowMs = this.#ports.clock.monotonicMs()
     if (pod !== undefined && !isUnschedulable(pod)) this.#unplaced = undefined
     else if (this.#unplaced?.terms !== terms) this.#unplaced = { terms, sinceMs: nowMs }
@@ -165,9 +174,10 @@ export class Canary {
       readonly pod: KubeObject
       readonly deployment: KubeObject
       readonly ready: readonly KubeObject[]
+      readonly isUpgrade: boolean
     },
   ): Blocker | Clearance {
-    const { pod, deployment, ready } = seen
+    const { pod, deployment, ready, isUpgrade } = seen
     const { forMs } = this.settings
     const { api, clock } = this.#ports
     const { uid, deletionTimestamp } = pod.metadata
@@ -177,8 +187,9 @@ export class Canary {
       this.#watch = { uid, health: new CanaryHealth(forMs) }
     const [watch, nowMs] = [this.#watch, clock.monotonicMs()]
     const blame = new Blame(new Map(copies.map(({ original }) => [original, new CopyLineage()])))
-    const otherCause =
-      ready.length === 0 ? 'no other pod is ready either' : blame.otherCause(deployment, ready, pod)
+    // An upgrade is rejected as a whole, whichever of its parts fails.
+    const changed = isUpgrade ? undefined : blame.otherCause(deployment, ready, pod)
+    const otherCause = ready.length === 0 ? 'no other pod is ready either' : changed
     const blocker = watch.health.judge({ ...seen, otherCause, nowMs })
     if (blocker?.isFinal === true || (blocker !== undefined && !isReady(pod))) return blocker
     const waiting =

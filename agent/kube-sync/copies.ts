@@ -62,7 +62,7 @@ export interface Copy {
   readonly withheld?: readonly string[]
   /** The keys that the group never had, and the `resourceVersion` of the original that supplied their values. */
   readonly passed?: { readonly keys: readonly string[]; readonly version: string | undefined }
-  /** No pod may read the original, because its edits must pass the canary. */
+  /** No pod may read an edit of the original, because it must pass the canary. */
   readonly isFollowed?: true
   /** See `baselineName`. */
   readonly baseline?: KubeObject | undefined

@@ -4,13 +4,13 @@ import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { hasCanary, templateOf } from './canary-template.ts'
 import type { Binding, CanarySettings } from './copies.ts'
-import { type KubeApi, MANAGER } from './kube-api.ts'
+import type { KubeApi } from './kube-api.ts'
 import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
+import { notify } from './original-events.ts'
 import { uses } from './references.ts'
 
 /** A single replica may be a program that must not run twice. */
 const REPLICAS_MIN = 2
-const MESSAGE_LENGTH_MAX = 1_000
 
 /** Keeps `canary` up to date in the bindings of one group. */
 export class DefaultCanaries {
@@ -72,29 +72,14 @@ export function isUnschedulable({ status }: KubeObject): boolean {
 /** Creates an Event on the original, and returns its message. Never throws. */
 export async function reportSkip(
   { namespace, configMap: name }: Binding,
-  { api, clock, print }: SyncPorts,
+  ports: SyncPorts,
   why: string,
 ): Promise<string> {
   const message = `the change continues without its canary: ${why}`
-  const objects = new NamespaceApi(namespace, api)
-  const time = new Date(clock.wallMs()).toISOString()
-  print(message)
-  try {
-    const original = await api('GET', objects.path('ConfigMap', name))
-    await api('POST', objects.path('Event'), {
-      metadata: { generateName: `${name}-` },
-      involvedObject: { apiVersion: 'v1', kind: 'ConfigMap', namespace, name, uid: original?.metadata.uid },
-      type: 'Warning',
-      reason: 'CanarySkipped',
-      message: message.slice(0, MESSAGE_LENGTH_MAX).toWellFormed(),
-      source: { component: MANAGER },
-      firstTimestamp: time,
-      lastTimestamp: time,
-      count: 1,
-    })
-  } catch (thrown) {
-    print(`cannot create an Event: ${(thrown as Error).message}`)
-  }
+  const path = new NamespaceApi(namespace, ports.api).path('ConfigMap', name)
+  const original = await ports.api('GET', path).catch(() => undefined)
+  const notice = { reason: 'CanarySkipped', message, isWarning: true }
+  await notify(ports, original ?? { metadata: { name, namespace } }, notice)
   return message
 }
 

@@ -111,23 +111,23 @@ withKubernetes(
 withKubernetes('a deploy that needs a new key waits for its canary, and then finishes', async t => {
   const bound = await followed(t, 'deploy')
   const { start, edit, call, list, until, untilResult, untilCopied, copy, findings } = bound
-  await installPolicy(kube, 'deploy')
+  await installPolicy(kube, 'deploy', [{ configMap: 'config', secret: 'secrets', follow: '/shop' }])
   let sync = start()
   await Promise.all([
     untilResult('committed'),
     untilCopied(),
     sync.waitForOutput(/applied revision/, LONG_POLL_OPTIONS),
   ])
-  await sync.waitForOutput(/policy serves/, LONG_POLL_OPTIONS)
+  await until('the hold is armed', async () =>
+    JSON.stringify(await call('GET', 'deployments/web')).includes('konorkestra/released-'),
+  )
   await sync.stop()
   await edit({ NEW: 'needed' }, { logo: '/wA=' })
   const { spec } = deployment('web')
   const env = [{ name: 'NEW', valueFrom: { configMapKeyRef: { name: 'config', key: 'NEW' } } }]
   Object.assign(spec.template.spec.containers[0] ?? {}, { image: 'app:2', env })
   await call('PATCH', 'deployments/web', { spec })
-  await until('the new pod lacks the key', async () =>
-    JSON.stringify(await list('pods')).includes('find key NEW'),
-  )
+  t.like(await call('GET', 'deployments/web'), { spec: { paused: true } })
   sync = start()
   await untilResult('committed')
   const images = async () => (await list('pods')).map(one => Object(one.spec).containers[0].image).join()

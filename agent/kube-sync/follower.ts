@@ -5,25 +5,16 @@ import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { listText } from '../engines/kubernetes/objects.ts'
 import type { Binding, Source } from './copies.ts'
 import { type FollowResult, type FollowState, FollowStore, type Submission } from './follow-state.ts'
-import { MANAGER } from './kube-api.ts'
 import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
+import { type Notice, notify } from './original-events.ts'
 
 const POLL_MS = 2_000
 /** Someone may add the missing role or group, so a refused edit is offered again. */
 const REFUSAL_PAUSE_MS = { first: 4_000, max: 300_000 }
 const SUBMISSIONS_MAX = 20
-/** The limit of Kubernetes for the note of an Event is 1,024. */
-const MESSAGE_LENGTH_MAX = 1_000
 const PENDING = { result: 'pending', message: '' } as const
 
 type Entries = Readonly<Record<string, unknown>>
-
-/** The text of one Event. */
-export interface Notice {
-  readonly reason: string
-  readonly message: string
-  readonly isWarning?: boolean
-}
 
 export interface Progress extends Notice {
   readonly result: FollowResult
@@ -160,10 +151,14 @@ export class Follower {
     if (answer.is === 'accepted') {
       const { name, warnings } = answer
       const message = `${name} applies the data to ${this.#path}`
-      await this.#notify(original, { reason: 'Submitted', message })
+      await notify(this.#ports, original, { reason: 'Submitted', message })
       const notes = kept.length === 0 ? [] : [`keeping the earlier edit of ${listText(kept)}`]
       for (const text of [...notes, ...warnings])
-        await this.#notify(original, { reason: 'Notice', message: `${name}: ${text}`, isWarning: true })
+        await notify(this.#ports, original, {
+          reason: 'Notice',
+          message: `${name}: ${text}`,
+          isWarning: true,
+        })
       this.#edit = undefined
       const others = state.submissions.filter(one => one.name !== name)
       const submissions = [...others, { name }].slice(-SUBMISSIONS_MAX)
@@ -178,7 +173,7 @@ export class Follower {
       isWarning: true,
     }
     const isRepeated = isRefused ? edit.failure?.message === failure.message : edit.failure !== undefined
-    if (!isRepeated) await this.#notify(original, failure)
+    if (!isRepeated) await notify(this.#ports, original, failure)
     if (answer.is === 'overtaken') {
       this.#edit = undefined
       return { ...known, ...settled, submissions: [], result: 'failed', message: failure.message }
@@ -211,30 +206,11 @@ export class Follower {
     const isNewest = submission === state.submissions.at(-1)
     // A later edit that corrects a failure commits the earlier submission too.
     const isClosed = !isNewest && submission.hasFailed === true
-    if (reason !== submission.reported && !isClosed) await this.#notify(original, progress)
+    if (reason !== submission.reported && !isClosed) await notify(this.#ports, original, progress)
     const isOpen = !isClosed && (result === 'pending' || (isNewest && result === 'failed'))
     const after = next ? { name: next } : { ...submission, reported: reason, hasFailed: result === 'failed' }
     const submissions = state.submissions.flatMap(one => (one !== submission ? [one] : isOpen ? [after] : []))
     return { ...state, submissions, ...(isNewest && { result, message }) }
-  }
-
-  /** Never throws, because a missing right for Events must not repeat an apply. */
-  async #notify({ metadata }: Source, { reason, message, isWarning = false }: Notice): Promise<void> {
-    const { api, clock, print } = this.#ports
-    const { name, namespace, uid, resourceVersion } = metadata
-    const time = new Date(clock.wallMs()).toISOString()
-    print(`${namespace}/${name}: ${reason}: ${message}`)
-    await api('POST', this.#namespace.path('Event'), {
-      metadata: { generateName: `${name}-` },
-      involvedObject: { apiVersion: 'v1', kind: 'ConfigMap', namespace, name, uid, resourceVersion },
-      type: isWarning ? 'Warning' : 'Normal',
-      reason,
-      message: message.slice(0, MESSAGE_LENGTH_MAX).toWellFormed(),
-      source: { component: MANAGER },
-      firstTimestamp: time,
-      lastTimestamp: time,
-      count: 1,
-    }).catch(({ message: why }: Error) => print(`cannot create an Event: ${why}`))
   }
 }
 

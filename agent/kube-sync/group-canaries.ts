@@ -74,9 +74,13 @@ export class GroupCanaries {
     const staged = new Map<string, StagedCopies>()
     for (const [{ namespace }, sync] of this.#stagers) {
       if (!this.#canaries.some(({ binding }) => binding.namespace === namespace)) continue
-      const { copies = [], targets = [] } = staged.get(namespace) ?? {}
+      const { copies = [], targets = [], held = [] } = staged.get(namespace) ?? {}
       const own = await sync.stage(delivery)
-      staged.set(namespace, { copies: [...copies, ...own.copies], targets: [...targets, ...own.targets] })
+      staged.set(namespace, {
+        copies: [...copies, ...own.copies],
+        targets: [...targets, ...own.targets],
+        held: [...held, ...(own.held ?? [])],
+      })
     }
     const passes = this.#canaries.map(async canary => {
       const copies = staged.get(canary.binding.namespace)

@@ -141,7 +141,17 @@ async function exchange(
     // Only the names of the copies are needed, and each can have 1 MiB of data.
     accept: `application/json${path.includes('/configmaps?labelSelector=') ? ';as=PartialObjectMetadataList;g=meta.k8s.io;v=v1' : ''}`,
   }
-  const sent = transport({ method, path, headers, signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) })
+  // The admission policy holds the writes of every other field manager.
+  const query =
+    method === 'PATCH' && path.startsWith('/apis/apps/') && !path.includes('?')
+      ? `?fieldManager=${MANAGER}`
+      : ''
+  const sent = transport({
+    method,
+    path: path + query,
+    headers,
+    signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
+  })
   const [response] = (await once(sent.end(json), 'response')) as [IncomingMessage]
   sent.on('error', error => response.destroy(error))
   const chunks: Buffer[] = []

@@ -40,6 +40,17 @@ export class NamespaceApi {
     return this.#api('PATCH', this.path(kind, metadata.name), [precondition, ...operations])
   }
 
+  /** Like `patch`, but a controller may have written the status meanwhile. Throws if the spec has changed. */
+  async patchSpec({ kind, metadata }: KubeObject, operations: readonly object[]): Promise<void> {
+    const precondition = { op: 'test', path: '/metadata/generation', value: metadata.generation }
+    await this.#api('PATCH', this.path(kind, metadata.name), [precondition, ...operations]).catch(
+      (cause: Error) => {
+        // A failed test has the status of a refusal, which would reject the revision.
+        throw new KonorError('KONOR_KUBE_UNAVAILABLE', cause.message, { cause })
+      },
+    )
+  }
+
   async list(kinds: readonly string[], query = ''): Promise<readonly KubeObject[]> {
     const lists = kinds.map(async kind => {
       const pages = []

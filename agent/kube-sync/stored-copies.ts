@@ -69,10 +69,12 @@ export class StoredCopies {
     workloads: readonly KubeObject[],
     committedRevision?: number,
     formerKeys: readonly FormerKey[] = [],
+    releasedSecret?: Source,
   ): Promise<{ copies: readonly Copy[]; warnings: readonly string[] }> {
     const { configMap, env, follow } = this.#binding
     const { plain, sealed } = dataOf(this.#binding, snapshot)
-    const [original, originalSecret] = await this.#originals(stored)
+    const [original, presentSecret] = await this.#originals(stored)
+    const originalSecret = releasedSecret ?? presentSecret
     const history = await this.#history.read(stored)
     const baseline = stored.find(({ metadata }) => metadata.name === baselineName('ConfigMap', configMap))
     const { data, binaryData, binaryKeys } = this.#passable(original, history, baseline)
@@ -227,7 +229,9 @@ export class StoredCopies {
     const { namespace } = this.#binding
     const used = namesIn(workloads)
     const ownerOf = ({ name }: Copy): KubeObject | undefined => stored.find(one => one.metadata.name === name)
-    const needed = copies.filter(one => !one.equalsOriginal || used.has(one.name) || ownerOf(one))
+    const needed = copies.filter(
+      one => !one.equalsOriginal || one.isFollowed === true || used.has(one.name) || ownerOf(one),
+    )
     for (const copy of needed) {
       const { kind, name, content } = copy
       const metadata = this.#metadataFor(name, digestsAnnotation(copy.digests?.own))

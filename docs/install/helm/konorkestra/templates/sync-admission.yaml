@@ -14,12 +14,14 @@
 {{- $bound := dict }}
 {{- $parameters := list }}
 {{- $markers := dict }}
+{{- $direct := dict }}
 {{- $sources := dict }}
 {{- range .Values.sync.bindings }}
 {{- $originals := dict "ConfigMap" .configMap }}
 {{- with .secret }}{{ $_ := set $originals "Secret" . }}{{ end }}
 {{- $_ := set $bound (printf "%s/%s" .namespace (include "konor.parameter" .)) $originals }}
 {{- $namespace := .namespace }}
+{{- $_ := set $direct (printf "%s/%s" .namespace (include "konor.parameter" .)) (empty .follow | ternary "" (printf "konorkestra/direct-%s" (sha256sum .configMap | trunc 10))) }}
 {{- range $kind, $original := $originals }}
 {{- $id := printf "%s/%s" $kind $original }}
 {{- $_ := set $markers $id (printf "konorkestra/keys-%s" (sha256sum $id | trunc 10)) }}
@@ -50,8 +52,17 @@ spec:
     - name: isJob
       expression: >-
         variables.isPod && object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == 'Job' && o.apiVersion == 'batch/v1')
+    # Empty without `follow`. _hold.tpl sets this annotation, and that of a hook.
+    - name: directMarker
+      expression: {{ printf "%s[params.metadata.namespace + '/' + params.metadata.name]" (toJson $direct) | quote }}
+    - name: hasHold
+      expression: "variables.directMarker != '' && 'konorkestra/direct.ConfigMap' in params.metadata.?annotations.orValue({})"
+    - name: isDirect
+      expression: >-
+        variables.isPod && variables.hasHold &&
+          [variables.directMarker, 'konorkestra/hook'].exists(key, key in object.metadata.?annotations.orValue({}))
     - name: prefix
-      expression: "variables.isJob ? 'konorkestra/committed.' : 'konorkestra/current.'"
+      expression: "variables.isDirect ? 'konorkestra/direct.' : variables.isJob ? 'konorkestra/committed.' : 'konorkestra/current.'"
     - name: settings
       expression: >-
         params.metadata.?annotations.orValue({}).transformMapEntry(key, text, key.startsWith(variables.prefix),
@@ -104,7 +115,7 @@ spec:
     - name: bound
       expression: >-
         variables.references.transformMap(path, r,
-          variables.isPod && !variables.isJob
+          variables.isPod && !variables.isJob && !variables.isDirect
             ? r.name == variables.targets[r.kind] && !r.source.?optional.orValue(false)
             : r.name.matches(variables.patterns[r.kind]) && !(r.name == variables.originals[r.kind] &&
                 request.kind.kind + '/' + object.metadata.?name.orValue('') in variables.settings[?(r.kind + '.except')].orValue([])),
@@ -176,6 +187,15 @@ spec:
             ? [] : [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}}])
           + variables.annotations.transformList(key, text,
             JSONPatch{op: 'add', path: '/metadata/annotations/' + jsonpatch.escapeKey(key), value: text})
+    # A new workload has no earlier release to keep, and its upgrade may have an untested edit.
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          variables.isPod || request.operation != 'CREATE' || !variables.hasHold || size(variables.bound) == 0 ? [] :
+          (has(object.spec.template.metadata.annotations)
+            ? [] : [JSONPatch{op: 'add', path: '/spec/template/metadata/annotations', value: {}}])
+          + [JSONPatch{op: 'add', value: 'true',
+              path: '/spec/template/metadata/annotations/' + jsonpatch.escapeKey(variables.directMarker)}]
     # A dry run on the parameter shows kube-sync which version of it the API server has cached.
     - patchType: JSONPatch
       jsonPatch:
@@ -310,6 +330,11 @@ spec:
   paramRef: { name: {{ quote .name }}, namespace: {{ quote .namespace }}, parameterNotFoundAction: Allow }
   matchResources:
     namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ quote .namespace }} } }
+{{- end }}
+{{- end }}
+{{- range .Values.sync.bindings }}
+{{- if .follow }}
+{{- include "konor.holdPolicies" (dict "binding" . "apiVersion" $apiVersion "name" $name "labels" $labels) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -26,6 +26,7 @@ metadata:
 {{- $configMaps := list }}
 {{- $secrets := list }}
 {{- $parameters := list }}
+{{- $released := list }}
 {{- $hasCanary := false }}
 {{- $hasFollower := false }}
 {{- range $bindings }}
@@ -33,6 +34,7 @@ metadata:
 {{- if ne (toJson .canary) "false" }}{{ $hasCanary = true }}{{ end }}
 {{- $parameters = append $parameters (include "konor.parameter" .) }}
 {{- $configMaps = append $configMaps .configMap }}
+{{- if and .follow .secret }}{{ $released = append $released (printf "%s-konor-released" .configMap) }}{{ end }}
 {{- with .secret }}{{ $secrets = append $secrets . }}{{ end }}
 {{- end }}
 ---
@@ -45,6 +47,10 @@ metadata:
 rules:
   - { apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [list, patch] }
   - { apiGroups: [apps], resources: [replicasets, controllerrevisions], verbs: [list] }
+  {{- if and $hasFollower $hasCanary }}
+  # A kill switch reaches a held Deployment through its ReplicaSet.
+  - { apiGroups: [apps], resources: [replicasets], verbs: [patch] }
+  {{- end }}
   - { apiGroups: [""], resources: [pods, events], verbs: [list] }
   {{- if or $hasFollower $hasCanary }}
   - { apiGroups: [""], resources: [events], verbs: [create] }
@@ -66,6 +72,9 @@ rules:
   {{- with $secrets }}
   - { apiGroups: [""], resources: [secrets], verbs: [create] }
   - { apiGroups: [""], resources: [secrets], verbs: [get], resourceNames: {{ toJson . }} }
+  {{- end }}
+  {{- with $released }}
+  - { apiGroups: [""], resources: [secrets], verbs: [get, patch], resourceNames: {{ toJson . }} }
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,0 +1,240 @@
+import { execFile } from 'node:child_process'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { manifest } from '../../simulations/crash/crash-cluster.ts'
+import {
+  type KubernetesApi,
+  missingForKubernetes,
+  startKubernetes,
+} from '../../simulations/kit/kubernetes-api.test.kit.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
+import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import { bindNamespace, CONTROLLERS, deployment, installPolicy } from './bound-cluster.test.kit.ts'
+
+const missing = missingForKubernetes()
+const withKubernetes = missing === undefined ? test : testWithout(missing)
+const teardowns: (() => void | Promise<void>)[] = []
+const CRASHING = { ready: false, restartCount: 3, state: { waiting: { reason: 'CrashLoopBackOff' } } }
+const POLL = { timeoutMs: 90_000, intervalMs: 400 }
+let kube: KubernetesApi
+
+test.before(async () => {
+  if (missing === undefined)
+    kube = await startKubernetes(
+      { teardown: one => void teardowns.unshift(one) },
+      [],
+      [...CONTROLLERS, 'job'],
+    )
+})
+test.after.always(async () => {
+  for (const one of teardowns) await one()
+})
+
+/** A release is `IMAGE MODE PASSWORD`. A pod is described in the same way, followed by its kill switch. */
+function chartOf(release: string): readonly object[] {
+  const [image, MODE, OTHER] = release.split(' ')
+  const web = deployment('web', { replicas: 2 })
+  const annotations = { 'checksum/config': MODE, 'checksum/secret': OTHER }
+  Object.assign(web.spec.template.metadata, { annotations })
+  Object.assign(web.spec.template.spec.containers[0] ?? {}, { image })
+  const head = (kind: string, name: string) => ({
+    apiVersion: 'v1',
+    kind,
+    metadata: { name, labels: { image } },
+  })
+  return [
+    { ...head('Secret', 'secrets'), stringData: { OTHER } },
+    { ...head('ConfigMap', 'config'), data: { MODE } },
+    web,
+  ]
+}
+
+async function released(t: ExecutionContext, namespace: string, canary: object | false, bake = '1s') {
+  t.timeout(600_000)
+  const policy = { uses: 'guarded', with: { waves: ['100%'], bake } }
+  const bound = await bindNamespace(t, kube, namespace, policy, { follow: '/shop', canary })
+  const { call, list, cluster } = bound
+  bound.statuses.set('bad', CRASHING)
+  const tool = (name: string, ...args: string[]) =>
+    new Promise<string>(resolve =>
+      execFile(
+        name,
+        [`--kubeconfig=${kube.kubeconfig}`, `--namespace=${namespace}`, ...args],
+        (error, _, stderr) => resolve(error ? stderr : 'succeeded'),
+      ),
+    )
+  const chart = join(cluster.directory, 'chart')
+  mkdirSync(join(chart, 'templates'), { recursive: true })
+  writeFileSync(join(chart, 'Chart.yaml'), 'apiVersion: v2\nname: shop\nversion: 1.0.0\n')
+  const helm = (release: string, ...flags: string[]) => {
+    const documents = chartOf(release).map(one => `# An object\n${JSON.stringify(one)}\n`)
+    writeFileSync(join(chart, 'templates', 'all.yaml'), documents.join('---\n'))
+    return tool('helm', 'upgrade', '--install', 'shop', chart, '--disable-openapi-validation', ...flags)
+  }
+  /** Resolves the variables as the kubelet does. */
+  const describe = async ({ spec }: KubeObject): Promise<string> => {
+    const [{ image, envFrom, env = [] }] = Object(spec).containers
+    const read = async (map?: { name: string }, secret?: { name: string }) => {
+      const found = await call('GET', map ? `configmaps/${map.name}` : `secrets/${secret?.name}`)
+      return Object.entries(found?.data ?? {}).map(([key, text]) => [key, map ? text : atob(text)] as const)
+    }
+    const values = new Map<string, string>()
+    for (const { configMapRef, secretRef } of envFrom)
+      for (const [key, text] of await read(configMapRef, secretRef)) values.set(key, text)
+    for (const { name, valueFrom: from } of env)
+      for (const [key, text] of await read(from.configMapKeyRef, from.secretKeyRef))
+        if (key === name) values.set(key, text)
+    return [image, ...['MODE', 'OTHER', 'SWITCH'].flatMap(key => values.get(key) ?? [])].join(' ')
+  }
+  const started = new Map<string, string>()
+  const running = async (): Promise<readonly string[]> => {
+    const pods = await list('pods')
+    for (const pod of pods)
+      if (!started.has(pod.metadata.name)) started.set(pod.metadata.name, await describe(pod))
+    return pods
+      .filter(pod => pod.metadata.labels?.['app'] === 'web')
+      .map(pod => started.get(pod.metadata.name) ?? '')
+  }
+  let sync: ReturnType<typeof bound.start> | undefined
+  const until = (what: string, holds: () => Promise<boolean>) =>
+    pollUntil(what, async () => (await running(), holds()), {
+      ...POLL,
+      onTimeout: () => `${sync?.stderr}\n${[...started].join('\n')}`,
+    })
+  const untilPods = (text: string) =>
+    until(`two pods run ${text}`, async () => (await running()).join() === `${text},${text}`)
+  const untilEvent = (reason: string, count = 1) =>
+    until(
+      `${count} Events are ${reason}`,
+      async () => (await list('events')).filter(one => Object(one).reason === reason).length >= count,
+    )
+  const key = (await cluster.konor('key', 'create', 'sync', '--team', 'sync')).stdout.trim()
+  const file = join(cluster.directory, 'namespace.yaml')
+  writeFileSync(file, manifest('Namespace', { path: '/shop' }, { approvals: 0, roles: { editor: ['sync'] } }))
+  await cluster.konor('apply', '-f', file, '--wait')
+  await Promise.all([call('DELETE', 'configmaps/config'), call('DELETE', 'secrets/secrets')])
+  t.is(await helm('v1 first one'), 'succeeded')
+  await installPolicy(kube, namespace, [{ configMap: 'config', secret: 'secrets', follow: '/shop' }])
+  const start = () => (sync = bound.start({ KONOR_URL: cluster.control.url, KONOR_API_KEY: key }))
+  start()
+  await untilEvent('Committed')
+  await until('the hold is armed, and the pods use the copies', async () => {
+    const pods = await list('pods')
+    const isArmed = JSON.stringify(await call('GET', 'deployments/web')).includes('konorkestra/released-')
+    return (
+      isArmed &&
+      pods.length === 2 &&
+      pods.every(({ spec }) => JSON.stringify(spec).includes('secrets-konor-'))
+    )
+  })
+  /** Returns what the pods have started with since the last call. */
+  let reported = started.size
+  const starts = (): readonly string[] => {
+    const texts = [...started.values()].slice(reported)
+    reported = started.size
+    return [...new Set(texts)].sort()
+  }
+  /** Watches the pods while a command runs. */
+  const during = async (command: Promise<string>): Promise<string> => {
+    let result: string | undefined
+    void command.then(text => (result = text))
+    await until('the command ends', async () => result !== undefined)
+    return command
+  }
+  return {
+    ...bound,
+    tool,
+    helm,
+    until,
+    untilPods,
+    untilEvent,
+    starts,
+    during,
+    start,
+    stop: () => sync?.stop(),
+  }
+}
+
+withKubernetes('an upgrade passes or fails as a whole, and a kill switch passes its hold', async t => {
+  const bound = await released(t, 'whole', { deployment: 'web', for: '2s' })
+  const { helm, tool, during, untilPods, untilEvent, starts, call, list, set } = bound
+  t.is(await during(helm('v2 second two', '--wait', '--timeout=80s')), 'succeeded')
+  await untilPods('v2 second two')
+  t.deepEqual(starts(), ['v2 second two'])
+  await untilEvent('Committed', 2)
+
+  t.regex(await during(helm('v3 bad three', '--wait', '--timeout=12s')), /not ready|deadline/)
+  await untilEvent('RolledBack')
+  await untilPods('v2 second two')
+  t.deepEqual(starts(), ['v3 bad three'])
+  await bound.stop()
+  bound.start()
+  await call('DELETE', `pods/${(await list('pods'))[0]?.metadata.name}`)
+  t.like(await set('SWITCH=off', '--urgent', '--message=incident'), { code: 0 })
+  await untilPods('v2 second two off')
+
+  t.is(await during(tool('helm', 'rollback', 'shop', '--wait', '--timeout=80s')), 'succeeded')
+  await untilPods('v2 second two off')
+  t.deepEqual(
+    starts().filter(text => !text.startsWith('v2 second two')),
+    [],
+  )
+})
+
+withKubernetes('without kube-sync, only an edit waits, and kubectl releases it', async t => {
+  const bound = await released(t, 'down', { deployment: 'web', for: '2s' })
+  const { helm, tool, until, untilPods, untilEvent, starts, call, list } = bound
+  await bound.stop()
+  t.is(await helm('v2 first two'), 'succeeded')
+  await untilPods('v2 first two')
+  t.is(await helm('v3 second three'), 'succeeded')
+  t.like(await call('GET', 'deployments/web'), { spec: { paused: true } })
+
+  const pod = deployment('hook').spec.template
+  const template = { spec: { ...pod.spec, restartPolicy: 'Never' } }
+  const metadata = { name: 'migrate', annotations: { 'helm.sh/hook': 'pre-upgrade' } }
+  await kube.call('POST', '/apis/batch/v1/namespaces/down/jobs', { metadata, spec: { template } })
+  await until('the hook starts', async () => (await list('pods')).length === 3)
+  await untilPods('v2 first two')
+  t.deepEqual(starts(), ['app second three', 'v2 first two'])
+
+  t.is(await tool('kubectl', 'rollout', 'resume', 'deployment/web'), 'succeeded')
+  await untilPods('v3 second three')
+  bound.start()
+  await untilEvent('Committed', 2)
+  await untilPods('v3 second three')
+  t.deepEqual(starts(), ['v3 second three'])
+})
+
+withKubernetes('a workload without a canary gets its upgrade at once, with an Event', async t => {
+  const { helm, untilPods, untilEvent, starts, stop, start, cluster } = await released(t, 'direct', false)
+  await stop()
+  t.is(await helm('v2 second two'), 'succeeded')
+  await untilPods('v2 second two')
+  start()
+  await untilEvent('NotHeld')
+  await untilEvent('Committed', 2)
+  await untilPods('v2 second two')
+  t.deepEqual(starts(), ['v2 second two'])
+  t.regex((await cluster.konor('config', 'get', '/shop', 'MODE')).stdout, /second/)
+})
+
+withKubernetes('a rejected edit alone holds no later deploy, and a rollback restores a release', async t => {
+  const bound = await released(t, 'later', { deployment: 'web', for: '2s' }, '40s')
+  const { helm, untilPods, untilEvent, starts, call, cluster } = bound
+  t.is(await helm('v1 bad one'), 'succeeded')
+  await untilEvent('RolledBack')
+  t.like(await call('GET', 'deployments/web'), { spec: { paused: true } })
+  t.is(await helm('v2 bad one'), 'succeeded')
+  await untilPods('v2 first one')
+  t.deepEqual(starts(), ['v1 bad one', 'v2 first one'])
+
+  t.is(await helm('v3 second two'), 'succeeded')
+  await untilPods('v3 second two')
+  t.like(await cluster.konor('rollout', 'abort', 'shop'), { code: 0 })
+  await untilPods('v2 first one')
+  t.deepEqual(starts(), ['v2 first one', 'v3 second two'])
+  t.like(await call('GET', 'deployments/web'), { spec: { paused: true } })
+})

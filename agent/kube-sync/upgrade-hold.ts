@@ -1,0 +1,228 @@
+// Keeps the ConfigMap, the Secret and the templates of one upgrade together. README.md describes the annotations.
+
+import { digestOf, digestOfBytes } from '../../actors/domain/canonical/digest.ts'
+import { type KubeObject, listText } from '../engines/kubernetes/objects.ts'
+import type { Snapshot } from '../sdk/snapshot.ts'
+import { DIRECT, HELD, markersOf, templateOf } from './canary-template.ts'
+import { type Binding, type Copy, dataOf, type Source } from './copies.ts'
+import { FollowStore } from './follow-state.ts'
+import { HeldDeployment, isHeld } from './held-deployment.ts'
+import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
+import { type Notice, notify } from './original-events.ts'
+import { idOf, uses } from './references.ts'
+import {
+  changedKeys,
+  decide,
+  type Decision,
+  digestsOf,
+  type Observation,
+  type Release,
+  releaseOf,
+  type ReleaseRecord,
+} from './release-record.ts'
+import { ReleasedSecret } from './released-secret.ts'
+
+/** Helm writes the Secret before the ConfigMap, and a pass can fall between them. */
+const SECRET_SETTLE_MS = 2_500
+
+/** What one pass knows about the upgrade. */
+export interface Upgrade extends Decision, Pick<Observation, 'present' | 'result' | 'deploys'> {
+  readonly original: Source
+  readonly originalSecret: Source | undefined
+  /** The Secret that belongs to the values. */
+  readonly secret: Source | undefined
+  /** The workloads that use an original, as the cluster has them. */
+  readonly workloads: readonly KubeObject[]
+  /** The IDs of the Deployments for which this binding's hold ends. */
+  readonly releases: readonly string[]
+}
+
+/** The hold of one followed binding. The admission policy starts it, and this class ends it. */
+export class UpgradeHold {
+  readonly #binding: Binding
+  readonly #namespace: NamespaceApi
+  readonly #ports: SyncPorts
+  readonly #secrets: ReleasedSecret
+  readonly #id: string
+  #secretSeen: { readonly id: string | undefined; readonly atMs: number } | undefined
+  /** The last notice of each reason. */
+  readonly #reported = new Map<string, string>()
+
+  constructor(binding: Binding, namespace: NamespaceApi, ports: SyncPorts) {
+    this.#binding = binding
+    this.#namespace = namespace
+    this.#ports = ports
+    this.#secrets = new ReleasedSecret(binding.configMap, namespace, ports.api)
+    this.#id = digestOfBytes(Buffer.from(binding.configMap)).slice(0, 10)
+  }
+
+  /**
+   * Changes nothing. Call it after listing the workloads: an upgrade writes in the opposite order, so no template is
+   * seen without its edit. Returns undefined while the original is missing.
+   */
+  async read(
+    { snapshot, committedRevision }: { snapshot: Snapshot; committedRevision?: number | undefined },
+    stored: ReleaseRecord | undefined,
+    all: readonly KubeObject[],
+    held: ReadonlyMap<string, HeldDeployment>,
+  ): Promise<Upgrade | undefined> {
+    const { api, clock } = this.#ports
+    const { configMap, secret: secretName } = this.#binding
+    const originalSecret =
+      secretName === undefined ? undefined : await api('GET', this.#namespace.path('Secret', secretName))
+    const original = await api('GET', this.#namespace.path('ConfigMap', configMap))
+    if (original === undefined) return undefined
+    const present = releaseOf(original, originalSecret)
+    if (this.#secretSeen === undefined || this.#secretSeen.id !== present.secret?.id)
+      this.#secretSeen = { id: present.secret?.id, atMs: clock.monotonicMs() }
+    const workloads = all.filter(
+      one =>
+        uses(one, { kind: 'ConfigMap', original: configMap }) ||
+        uses(one, { kind: 'Secret', original: secretName ?? '' }) ||
+        this.#has(one, HELD),
+    )
+    const hasDeploy = (one: KubeObject): boolean =>
+      this.#has(one, HELD) ? held.get(idOf(one))?.hasDeploy === true : this.#has(one, DIRECT)
+    const isEdited = stored !== undefined && changedKeys(stored.digests, present.digests).length > 0
+    const seen = {
+      present,
+      deploys: workloads.filter(hasDeploy).map(idOf),
+      result: isEdited ? await this.#resultOf(original) : ('pending' as const),
+    }
+    const decision = decide(stored, {
+      ...seen,
+      values: digestsOf(dataOf(this.#binding, snapshot).plain),
+      isCommitted: snapshot.revision === committedRevision,
+      isSecretSettled: clock.monotonicMs() - this.#secretSeen.atMs >= SECRET_SETTLE_MS,
+    })
+    const { record, isPending } = decision
+    const id = record.secret?.id
+    const isReplaced = originalSecret !== undefined && id !== undefined && id !== present.secret?.id
+    const secret = (isReplaced ? await this.#secrets.read(originalSecret, id) : undefined) ?? originalSecret
+    // After a rejection, the pause only keeps the deploy tool from reporting success.
+    const releases = workloads
+      .filter(one => this.#has(one, HELD) && !isPending && (record.rejected === undefined || hasDeploy(one)))
+      .map(idOf)
+    return { ...decision, ...seen, original, originalSecret, secret, workloads, releases }
+  }
+
+  async #resultOf({ data, binaryData }: Source): Promise<Observation['result']> {
+    const state = await new FollowStore(this.#binding.configMap, this.#namespace, this.#ports.api).read()
+    return state?.digest === digestOf({ ...data, ...binaryData }) ? state.result : 'pending'
+  }
+
+  /** Whether the Deployment runs its new template after this pass. */
+  frees({ releases }: Upgrade, deployment: KubeObject): boolean {
+    return releases.includes(idOf(deployment)) && !this.#isHeldByOthers(deployment)
+  }
+
+  /** Makes the writes that must precede the record. A repetition after a crash does no harm. */
+  async prepare(upgrade: Upgrade, stored: ReleaseRecord | undefined, copies: readonly Copy[]): Promise<void> {
+    const { originalSecret, present, record, rolledBack, workloads } = upgrade
+    const ids = [stored, record].flatMap(one =>
+      [one, one?.uncommitted?.before].flatMap((release?: Release) => release?.secret?.id ?? []),
+    )
+    if (originalSecret && present.secret) await this.#secrets.write(originalSecret, present.secret.id, ids)
+    for (const workload of workloads.filter(one => rolledBack.includes(idOf(one)))) {
+      const canHold = this.#canHold(workload)
+      const marker = (canHold ? HELD : DIRECT) + this.#id
+      const value = { ...templateOf(workload).metadata.annotations, [marker]: 'true' }
+      await this.#namespace.patchSpec(workload, [
+        { op: 'add', path: '/spec/template/metadata/annotations', value },
+        ...(canHold ? [{ op: 'add', path: '/spec/paused', value: true }] : []),
+      ])
+      if (!canHold) continue
+      const replicaSets = await this.#namespace.selectedBy('ReplicaSet', [workload])
+      await new HeldDeployment(workload, replicaSets).restoreTemplate(copies, this.#namespace)
+    }
+  }
+
+  /**
+   * Ends the holds that are over, and updates what the policy compares the originals with. Call it while the policy has
+   * the current copies, because the same write then moves the references. Returns whether a template was due to change.
+   */
+  async apply(upgrade: Upgrade): Promise<boolean> {
+    const released: string[] = []
+    let isChanging = false
+    for (const workload of upgrade.workloads) {
+      const ended = this.#endedMarkers(upgrade, workload)
+      const key = `konorkestra/released-${this.#id}`
+      const text = this.#releasedText(upgrade, workload)
+      const { annotations } = workload.metadata
+      const isFreed = isHeld(workload) && this.frees(upgrade, workload)
+      const operations = [
+        ...ended.map(one => ({
+          op: 'remove',
+          path: `/spec/template/metadata/annotations/${one.replace('/', '~1')}`,
+        })),
+        ...(isFreed ? [{ op: 'remove', path: '/spec/paused' }] : []),
+        ...(annotations?.[key] === text
+          ? []
+          : [{ op: 'add', path: '/metadata/annotations', value: { ...annotations, [key]: text } }]),
+      ]
+      isChanging ||= ended.length > 0
+      const patched = operations.length === 0 ? undefined : await this.#namespace.patch(workload, operations)
+      if (isFreed && patched !== undefined) released.push(idOf(workload))
+    }
+    for (const notice of this.#noticesOf(upgrade, released)) {
+      const text = `${upgrade.present.edition} ${notice.message}`
+      if (this.#reported.get(notice.reason) !== text) await notify(this.#ports, upgrade.original, notice)
+      this.#reported.set(notice.reason, text)
+    }
+    return isChanging
+  }
+
+  #endedMarkers({ releases, isPending, record, present }: Upgrade, workload: KubeObject): readonly string[] {
+    const isCopied = !isPending && record.secret?.id === present.secret?.id
+    return [
+      ...(releases.includes(idOf(workload)) ? [HELD + this.#id] : []),
+      ...(isCopied && this.#has(workload, DIRECT) ? [DIRECT + this.#id] : []),
+    ]
+  }
+
+  #releasedText({ record, present }: Upgrade, workload: KubeObject): string {
+    // A later write must not hold a Deployment that a user has released.
+    const isBypassed = this.#has(workload, DIRECT) && !this.#has(workload, HELD)
+    const { edition } = isBypassed ? present : record
+    return [edition, record.secret?.edition ?? '', this.#canHold(workload) ? 'hold' : 'direct'].join()
+  }
+
+  #noticesOf({ workloads, isPending, result }: Upgrade, released: readonly string[]): readonly Notice[] {
+    const marked = (prefix: string) =>
+      isPending ? workloads.filter(one => this.#has(one, prefix)).map(idOf) : []
+    const held = marked(HELD)
+    const bypassed = marked(DIRECT).filter(id => !held.includes(id))
+    const { namespace, group } = this.#binding
+    const resume = `To release it untested, run kubectl --namespace ${namespace} rollout resume ${held.join(' ')}`
+    const hasFailed = result === 'failed'
+    const wait = hasFailed
+      ? `keeps its earlier release, because the edit failed. Roll the upgrade back, or correct it. If the edit was right, then run konor rollout retry ${group}`
+      : 'keeps its earlier release until the edit has passed its canary'
+    const notices = [
+      { ids: held, reason: 'Held', text: `${wait}. ${resume}`, isWarning: hasFailed },
+      {
+        ids: bypassed,
+        reason: 'NotHeld',
+        text: 'gets the edit with its new template, and no canary has tested them',
+        isWarning: true,
+      },
+      { ids: released, reason: 'Released', text: 'continues with its current template', isWarning: false },
+    ]
+    return notices.flatMap(({ ids, text, ...rest }) =>
+      ids.length === 0 ? [] : { ...rest, message: `${listText(ids)} ${text}` },
+    )
+  }
+
+  /** Only a Deployment can be paused. */
+  #canHold({ kind }: KubeObject): boolean {
+    return kind === 'Deployment' && this.#binding.canary !== undefined
+  }
+
+  #has(workload: KubeObject, prefix: string): boolean {
+    return markersOf(workload).includes(prefix + this.#id)
+  }
+
+  #isHeldByOthers(workload: KubeObject): boolean {
+    return markersOf(workload).some(key => key.startsWith(HELD) && key !== HELD + this.#id)
+  }
+}

@@ -1,0 +1,142 @@
+{{/* The admission policies that keep one followed binding's upgrade together. See agent/kube-sync/README.md. */}}
+{{- define "konor.holdPolicies" }}
+{{- $id := sha256sum .binding.configMap | trunc 10 }}
+{{- $prefix := printf "%s.%s.%s" .name .binding.namespace $id }}
+{{- $originals := dict "ConfigMap" .binding.configMap }}
+{{- with .binding.secret }}{{ $_ := set $originals "Secret" . }}{{ end }}
+---
+apiVersion: {{ .apiVersion }}
+kind: MutatingAdmissionPolicy
+metadata:
+  name: {{ $prefix }}.marks
+  labels: {{- .labels | nindent 4 }}
+spec:
+  failurePolicy: Ignore
+  reinvocationPolicy: Never
+  matchConstraints:
+    resourceRules:
+      {{- range $kind, $original := $originals }}
+      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [{{ lower $kind }}s], resourceNames: [{{ quote $original }}] }
+      {{- end }}
+      - { apiGroups: [batch], apiVersions: [v1], operations: [CREATE], resources: [jobs] }
+  variables:
+    # The resourceVersion also changes with a label, as at each new version of a chart.
+    - name: edition
+      expression: >-
+        ['data', 'binaryData'].exists(field, object[?field].orValue({}) != oldObject[?field].orValue({}))
+          ? oldObject.metadata.resourceVersion : oldObject.metadata.?annotations[?'konorkestra/edition'].orValue('')
+    - name: isHook
+      expression: >-
+        ['helm.sh/hook', 'argocd.argoproj.io/hook', 'meta.helm.sh/release-name', 'argocd.argoproj.io/tracking-id']
+          .exists(key, key in object.metadata.?annotations.orValue({}))
+  mutations:
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          request.kind.kind == 'Job' || variables.edition == '' ? [] :
+          (has(object.metadata.annotations) ? [] : [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}}])
+          + [JSONPatch{op: 'add', path: '/metadata/annotations/konorkestra~1edition', value: variables.edition}]
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          request.kind.kind != 'Job' || !variables.isHook ? [] :
+          (has(object.spec.template.metadata) ? [] : [JSONPatch{op: 'add', path: '/spec/template/metadata', value: {}}])
+          + (object.spec.template.?metadata.?annotations.hasValue()
+            ? [] : [JSONPatch{op: 'add', path: '/spec/template/metadata/annotations', value: {}}])
+          + [JSONPatch{op: 'add', path: '/spec/template/metadata/annotations/konorkestra~1hook', value: 'true'}]
+{{- include "konor.holdBinding" (list . (printf "%s.marks" $prefix) "") }}
+{{- range $kind, $original := $originals }}
+{{- $policy := printf "%s.%s-hold" $prefix (lower $kind) }}
+---
+apiVersion: {{ $.apiVersion }}
+kind: MutatingAdmissionPolicy
+metadata:
+  name: {{ $policy }}
+  labels: {{- $.labels | nindent 4 }}
+spec:
+  paramKind: { apiVersion: v1, kind: {{ $kind }} }
+  failurePolicy: Ignore
+  reinvocationPolicy: Never
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [UPDATE], resources: [deployments, statefulsets, daemonsets] }
+  matchConditions:
+    - { name: bound, expression: "'konorkestra/released-{{ $id }}' in oldObject.metadata.?annotations.orValue({})" }
+    - { name: another-writer, expression: "request.options.?fieldManager.orValue('') != 'konor-kube-sync'" }
+  variables:
+    - { name: released, expression: "oldObject.metadata.annotations['konorkestra/released-{{ $id }}'].split(',')" }
+    - name: edition
+      expression: >-
+        string(params.metadata.creationTimestamp) + '/' + params.metadata.?annotations[?'konorkestra/edition'].orValue('')
+    - { name: isEdited, expression: "variables.edition != variables.released[{{ eq $kind "Secret" | ternary 1 0 }}]" }
+    - { name: before, expression: "oldObject.spec.template.metadata.?annotations.orValue({})" }
+    - { name: after, expression: "object.spec.template.metadata.?annotations.orValue({})" }
+    # Another policy rewrites the references, in any order. They are therefore not compared.
+    - name: essences
+      expression: >-
+        [oldObject, object].map(one, [
+          dyn(one.spec.template.metadata.?annotations.orValue({}).transformMap(key, text, !key.startsWith('konorkestra/')
+            {{- if eq $kind "ConfigMap" }} && (!key.matches('(?i)checksum|hash') || key.matches('(?i)secret')){{ end }}, text)),
+          dyn(one.spec.template.spec.?volumes.orValue([]).map(v, v.name)),
+          dyn((one.spec.template.spec.containers + one.spec.template.spec.?initContainers.orValue([])).map(c, [
+            dyn(c.image), dyn(c.?command.orValue([])), dyn(c.?args.orValue([])), dyn(c.?volumeMounts.orValue([])),
+            dyn(c.?env.orValue([]).map(e, e.name + '=' + e.?value.orValue('')))]))])
+    - { name: isDeploy, expression: "variables.essences[0] != variables.essences[1]" }
+    {{- if eq $kind "ConfigMap" }}
+    - name: wasHeld
+      expression: "'konorkestra/held-{{ $id }}' in variables.before && oldObject.spec.?paused.orValue(false)"
+    - name: isResumed
+      expression: >-
+        oldObject.spec.?paused.orValue(false) && !object.spec.?paused.orValue(false) &&
+          request.options.?fieldManager.orValue('') == 'kubectl-rollout'
+    # A pause that a user has set is not taken over, so no release ends it.
+    - name: holds
+      expression: >-
+        !variables.isResumed && (variables.wasHeld || variables.isEdited && variables.released[2] == 'hold' &&
+          (!oldObject.spec.?paused.orValue(false) || variables.before.exists(key, key.startsWith('konorkestra/held-'))) &&
+          (!object.spec.?paused.orValue(false) || variables.after.exists(key, key.startsWith('konorkestra/held-'))))
+    - name: bypasses
+      expression: "variables.isEdited && !variables.holds && (variables.isDeploy || variables.isResumed)"
+    {{- else }}
+    - { name: bypasses, expression: "variables.isEdited && variables.isDeploy" }
+    {{- end }}
+  mutations:
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          (has(object.spec.template.metadata.annotations)
+            ? [] : [JSONPatch{op: 'add', path: '/spec/template/metadata/annotations', value: {}}])
+          + (!variables.bypasses ? []
+            : [JSONPatch{op: 'add', path: '/spec/template/metadata/annotations/konorkestra~1direct-{{ $id }}', value: 'true'}])
+          {{- if eq $kind "ConfigMap" }}
+          + (variables.holds
+            ? [JSONPatch{op: 'add', path: '/spec/paused', value: true},
+               JSONPatch{op: 'add', path: '/spec/template/metadata/annotations/konorkestra~1held-{{ $id }}', value: 'true'}]
+            : 'konorkestra/held-{{ $id }}' in variables.after
+            ? [JSONPatch{op: 'remove', path: '/spec/template/metadata/annotations/konorkestra~1held-{{ $id }}'}] : [])
+          + (has(object.metadata.annotations) ? [] : [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}}])
+          + [JSONPatch{op: 'add', path: '/metadata/annotations/konorkestra~1released-{{ $id }}', value:
+              [variables.isResumed ? variables.edition : variables.released[0], variables.released[1], variables.released[2]].join(',')}]
+          {{- end }}
+{{- include "konor.holdBinding" (list $ $policy $original) }}
+{{- end }}
+{{- end }}
+
+{{/* Takes the context of konor.holdPolicies, the name of a policy, and the name of its parameter if it has one. */}}
+{{- define "konor.holdBinding" }}
+{{- $context := first . }}
+{{- $namespace := $context.binding.namespace }}
+---
+apiVersion: {{ $context.apiVersion }}
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: {{ index . 1 }}
+  labels: {{- $context.labels | nindent 4 }}
+spec:
+  policyName: {{ index . 1 }}
+  {{- with index . 2 }}
+  paramRef: { name: {{ quote . }}, namespace: {{ quote $namespace }}, parameterNotFoundAction: Allow }
+  {{- end }}
+  matchResources:
+    namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ quote $namespace }} } }
+{{- end }}
