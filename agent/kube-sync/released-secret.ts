@@ -15,7 +15,6 @@ export class ReleasedSecret {
   readonly #name: string
   readonly #namespace: NamespaceApi
   readonly #api: KubeApi
-  #written: string | undefined
 
   constructor(configMap: string, namespace: NamespaceApi, api: KubeApi) {
     this.#name = `${configMap}-konor-released`
@@ -38,14 +37,13 @@ export class ReleasedSecret {
 
   /** Keeps exactly the versions `ids`. The original has the version `presentId`. */
   async write(original: Source, presentId: string, ids: readonly string[]): Promise<void> {
-    const wanted = [...new Set(ids)].sort()
-    if (wanted.join() === this.#written) return
     const found = await this.#get()
     const versions = {
       ...found?.data,
-      [presentId]: gzipSync(JSON.stringify(original.data ?? {})).toString('base64'),
+      [presentId]: found?.data?.[presentId] ?? gzipSync(JSON.stringify(original.data ?? {})).toString('base64'),
     }
-    const data = Object.fromEntries(Object.entries(versions).filter(([id]) => wanted.includes(id)))
+    const data = Object.fromEntries(Object.entries(versions).filter(([id]) => ids.includes(id)))
+    if (found && Object.keys(data).sort().join() === Object.keys(found.data ?? {}).sort().join()) return
     const written = found
       ? await this.#namespace.patch(found, [{ op: 'add', path: '/data', value: data }])
       : await withRequiredLabels(original.metadata.labels ?? {}, labels =>
@@ -56,7 +54,6 @@ export class ReleasedSecret {
         )
     if (written === undefined)
       throw new KonorError('KONOR_KUBE_UNAVAILABLE', `the Secret ${this.#name} has just changed`)
-    this.#written = wanted.join()
   }
 
   #get(): Promise<Source | undefined> {

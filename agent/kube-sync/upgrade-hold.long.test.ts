@@ -117,6 +117,9 @@ async function released(t: ExecutionContext, namespace: string, canary: object |
   await Promise.all([call('DELETE', 'configmaps/config'), call('DELETE', 'secrets/secrets')])
   t.is(await helm('v1 first one'), 'succeeded')
   await installPolicy(kube, namespace, [{ configMap: 'config', secret: 'secrets', follow: '/shop' }])
+  await until('the policy is loaded', async () =>
+    JSON.stringify(await call('PATCH', 'serviceaccounts/config-konor-current?dryRun=All', {})).includes('/cached'),
+  )
   const start = () => (sync = bound.start({ KONOR_URL: cluster.control.url, KONOR_API_KEY: key }))
   start()
   await untilEvent('Committed')
