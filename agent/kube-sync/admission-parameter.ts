@@ -9,7 +9,7 @@ import type { Upgrade } from './upgrade-hold.ts'
 const CURRENT = 'konorkestra/current.'
 const COMMITTED = 'konorkestra/committed.'
 const DIRECT = 'konorkestra/direct.'
-const RECORD = 'konorkestra/release'
+const RECORD = 'konorkestra/record'
 /** A parameter has at most eight lists of keys, and Kubernetes allows 256 KiB of annotations. */
 const KEYS_LENGTH_MAX = 30_000
 /** A workload that does not fit moves to the current copy at its next deploy. */

@@ -88,6 +88,8 @@ export class BindingSync {
   readonly binding: Binding
   /** Whether the last pass that could check found no admission policy. */
   lacksPolicy = false
+  /** `Upgrade.waiting` of the last pass. */
+  heldUpgrade: string | undefined
   /** The workloads and Jobs that used the ConfigMap or the Secret in the last pass that could check. */
   users: readonly KubeObject[] | undefined
   readonly #namespace: NamespaceApi
@@ -147,9 +149,9 @@ export class BindingSync {
     this.lacksPolicy = this.#admission.state === 'absent'
     const all = await this.#namespace.list(['Deployment', 'StatefulSet', 'DaemonSet'])
     const stored = await this.#copies.list()
-    const paused = all.filter(isHeld)
-    const replicaSets = await this.#namespace.selectedBy('ReplicaSet', paused)
-    const onHold = new Map(paused.map(one => [idOf(one), new HeldDeployment(one, replicaSets)]))
+    const held = all.filter(isHeld)
+    const replicaSets = await this.#namespace.selectedBy('ReplicaSet', held)
+    const onHold = new Map(held.map(one => [idOf(one), new HeldDeployment(one, replicaSets)]))
     const hold = this.lacksPolicy ? undefined : this.#hold
     const upgrade = await hold?.read(delivery, this.#admission.record, all, onHold)
     const views = all.map(one => {
@@ -202,6 +204,7 @@ export class BindingSync {
     const admission = this.#admission
     const reading = await this.#read(delivery)
     const { all, stored, workloads, pods, copies, upgrade } = reading
+    this.heldUpgrade = upgrade?.waiting
     const checkpoint = await this.#checkpoint.read()
     if (this.#lineage.steps.length === 0) this.#lineage.steps = checkpoint?.steps ?? []
     this.#lineage.observe(snapshot.digest, copies)

@@ -109,12 +109,7 @@ export class Canary {
   async pass(terms: TrialTerms, staged: StagedCopies): Promise<Blocker | Clearance> {
     const { revision, deadlineMs = Infinity } = terms
     const { forMs } = this.settings
-    const views = staged.held?.filter(one => one.deployment.metadata.name === this.settings.deployment)
-    const held = views?.find(({ isUpgrade }) => isUpgrade) ?? views?.[0]
-    const isUpgrade = held?.isUpgrade === true
-    const [deployment] = held
-      ? [held.deployment]
-      : await this.#namespace.named('Deployment', this.settings.deployment)
+    const { deployment, isUpgrade } = await this.#deploymentIn(staged)
     if (deployment?.spec?.['replicas'] === 0)
       return { warnings: [`no canary pod ran, because ${this.#deployment} has no replicas`] }
     const problem = this.#problemOf(deployment)
@@ -148,6 +143,15 @@ export class Canary {
         `${this.#nameOf(wanted)} did not start in ${durationText(SKIP_AFTER_MS)}: ${found.why}`,
       )
     return 'why' in found ? { ...found, why: `${this.#nameOf(wanted)}: ${found.why}` } : found
+  }
+
+  async #deploymentIn({
+    held = [],
+  }: StagedCopies): Promise<{ deployment: KubeObject | undefined; isUpgrade: boolean }> {
+    const name = this.settings.deployment
+    const views = held.filter(({ deployment }) => deployment.metadata.name === name)
+    const view = views.find(({ isUpgrade }) => isUpgrade) ?? views[0]
+    return view ?? { deployment: (await this.#namespace.named('Deployment', name))[0], isUpgrade: false }
   }
 
   #nameOf({ metadata }: KubeObject): string {

@@ -37,6 +37,10 @@ export interface FollowState {
   readonly differences: readonly (readonly [key: string, digest: string])[]
   /** Those that still need an Event. The newest is last. */
   readonly submissions: readonly Submission[]
+  /** Identifies the held templates and Secret with which the newest submission is tested. */
+  readonly upgrade?: string | undefined
+  /** The ID of a rolled-back job whose values need another test, because `upgrade` has changed. */
+  readonly redeliver?: string | undefined
   readonly result: FollowResult
   readonly message: string
 }

@@ -127,7 +127,7 @@ withKubernetes('a deploy that needs a new key waits for its canary, and then fin
   const env = [{ name: 'NEW', valueFrom: { configMapKeyRef: { name: 'config', key: 'NEW' } } }]
   Object.assign(spec.template.spec.containers[0] ?? {}, { image: 'app:2', env })
   await call('PATCH', 'deployments/web', { spec })
-  t.like(await call('GET', 'deployments/web'), { spec: { paused: true } })
+  t.regex(JSON.stringify((await call('GET', 'deployments/web'))?.spec), /konorkestra\/held-/)
   sync = start()
   await untilResult('committed')
   const images = async () => (await list('pods')).map(one => Object(one.spec).containers[0].image).join()

@@ -39,12 +39,12 @@ export type Answer =
 export interface FollowedSet {
   /**
    * Applies the data as a pipeline does. The keys in `kept` get the ConfigSet's own values. The data is sent only after
-   * `beforeSend` has succeeded.
+   * `beforeSend` has succeeded. With `isWhole`, it includes the values that were rejected before.
    */
   apply(
     data: Entries,
     kept: readonly string[],
-    write: { message: string; startedMs: number },
+    write: { message: string; startedMs: number; isWhole?: boolean; redeliver?: string | undefined },
     original: Pick<Binding, 'namespace' | 'configMap'>,
     beforeSend?: () => Promise<void>,
   ): Promise<Answer>
@@ -71,11 +71,20 @@ export class Follower {
   readonly #ports: SyncPorts
   readonly #namespace: NamespaceApi
   readonly #store: FollowStore
+  readonly #heldUpgrade: () => string | undefined
   #state: FollowState | undefined
   #edit: Edit | undefined
   #problem: string | undefined
 
-  constructor(binding: Binding, path: string, set: FollowedSet, ports: SyncPorts) {
+  /** @param heldUpgrade Identifies the templates and the Secret that wait for the edit, if any do. */
+  constructor(
+    binding: Binding,
+    path: string,
+    set: FollowedSet,
+    ports: SyncPorts,
+    heldUpgrade = (): string | undefined => undefined,
+  ) {
+    this.#heldUpgrade = heldUpgrade
     this.#binding = binding
     this.#path = path
     this.#set = set
@@ -106,16 +115,27 @@ export class Follower {
     const ageMs = this.#state === undefined ? ageOf(original, clock.wallMs()) : 0
     let state = (this.#state ??= await this.#load())
     const digest = digestOf(dataOf(original))
-    if (digest === state.digest && state.unconfirmedAtMs === undefined) this.#edit = undefined
+    if (digest === state.digest && (state.unconfirmedAtMs ?? state.redeliver) === undefined)
+      this.#edit = undefined
     else if (digest !== this.#edit?.digest) this.#edit = { digest, editedMs: clock.monotonicMs() - ageMs }
     try {
       if (this.#edit && clock.monotonicMs() >= (this.#edit.retryAtMs ?? -Infinity))
         state = this.#state = await this.#submit(state, this.#edit, original)
       for (const one of state.submissions) state = this.#state = await this.#report(state, one, original)
+      if (this.#edit === undefined) this.#state = this.#withUpgrade(state)
     } finally {
       const unsent = this.#edit && (this.#edit.failure ?? PENDING)
       await this.#store.write(this.#state, original, unsent)
     }
+  }
+
+  /** A canary can reject a good edit for the image or the Secret of its upgrade. */
+  #withUpgrade(state: FollowState): FollowState {
+    const upgrade = this.#heldUpgrade()
+    if (upgrade === undefined || upgrade === state.upgrade) return state
+    const last = state.submissions.at(-1)
+    const isCorrected = state.upgrade !== undefined && last?.reported === 'RolledBack'
+    return { ...state, upgrade, ...(isCorrected && { redeliver: last.name.slice('job/'.length) }) }
   }
 
   async #load(): Promise<FollowState> {
@@ -141,13 +161,16 @@ export class Follower {
         message: `ConfigMap ${namespace}/${configMap}, version ${original.metadata.resourceVersion}`,
         // Data that follows an unconfirmed edit must not end a mitigation that followed that edit.
         startedMs: Math.min(edit.editedMs, editedAtMs - wallOffsetMs),
+        // Without a value of the edit, the held upgrade would be a mix.
+        isWhole: this.#heldUpgrade() !== undefined,
+        redeliver: edit.digest === state.digest ? state.redeliver : undefined,
       },
       this.#binding,
       () => this.#store.write(sent, original, edit.failure ?? PENDING),
     )
     const next = answer.is === 'unrecorded' ? await this.#keepDifferences(state, original) : state
     if (!isDeepStrictEqual(next, state)) return next
-    const settled = { digest: edit.digest, unconfirmedAtMs: undefined }
+    const settled = { digest: edit.digest, unconfirmedAtMs: undefined, redeliver: undefined }
     if (answer.is === 'accepted') {
       const { name, warnings } = answer
       const message = `${name} applies the data to ${this.#path}`
@@ -162,7 +185,7 @@ export class Follower {
       this.#edit = undefined
       const others = state.submissions.filter(one => one.name !== name)
       const submissions = [...others, { name }].slice(-SUBMISSIONS_MAX)
-      return { ...sent, ...settled, submissions, result: 'pending', message }
+      return { ...sent, ...settled, submissions, upgrade: undefined, result: 'pending', message }
     }
     const known = answer.isOutcomeUnknown === true ? sent : state
     const isRefused = answer.is !== 'unreachable'

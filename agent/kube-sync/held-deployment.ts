@@ -1,6 +1,7 @@
-// A held Deployment is paused with the template of an untested upgrade. Its ReplicaSets still have the one that serves.
+// A held Deployment has the template of an untested upgrade, and admission refuses the ReplicaSet for that template.
 
 import { isDeepStrictEqual } from 'node:util'
+import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { HELD, markersOf, templateOf } from './canary-template.ts'
 import { type Copy, originalName } from './copies.ts'
@@ -16,7 +17,7 @@ const UNAVAILABLE_SHARE = 0.25
 const CONFIG_CHECKSUM = /^(?!.*secret).*(checksum|hash)/i
 
 export function isHeld(workload: KubeObject): boolean {
-  return isPaused(workload) && markersOf(workload).some(key => key.startsWith(HELD))
+  return markersOf(workload).some(key => key.startsWith(HELD))
 }
 
 export class HeldDeployment {
@@ -33,7 +34,7 @@ export class HeldDeployment {
       .sort((a, b) => revisionOf(b) - revisionOf(a))
   }
 
-  /** Those that Kubernetes scales during the pause. */
+  /** Those that Kubernetes scales during the hold. */
   get #active(): readonly KubeObject[] {
     const active = this.#replicaSets.filter(({ spec }) => spec?.['replicas'] !== 0)
     return active.length > 0 ? active : this.#replicaSets.slice(0, 1)
@@ -41,13 +42,18 @@ export class HeldDeployment {
 
   /** The Deployment as if the upgrade had not been made. */
   get serving(): KubeObject {
-    const { status = {} } = this.#deployment
-    const conditions = status.conditions?.filter(({ type }) => type !== 'Progressing') ?? []
+    // The refusal keeps Kubernetes from updating the Deployment's status.
+    const sum = (field: string): number =>
+      this.#replicaSets.reduce((total, one) => total + Number(one.status?.[field] ?? 0), 0)
+    const counts = Object.fromEntries(
+      ['replicas', 'readyReplicas', 'availableReplicas'].map(field => [field, sum(field)]),
+    )
+    const observedGeneration = this.#deployment.metadata.generation
     const { metadata, spec } = templateOf(this.#active[0] ?? this.#deployment)
     const { [HASH_LABEL]: _, ...labels } = metadata.labels ?? {}
     return {
       ...this.#withTemplate({ metadata: { ...metadata, labels }, spec }),
-      status: { ...status, updatedReplicas: status['replicas'], conditions },
+      status: { ...counts, updatedReplicas: sum('replicas'), observedGeneration },
     }
   }
 
@@ -67,8 +73,13 @@ export class HeldDeployment {
     return !isDeepStrictEqual(essenceOf(this.serving), essenceOf(this.released))
   }
 
+  /** Identifies the held template, apart from its copies. */
+  get digest(): string {
+    return digestOf(JSON.stringify(essenceOf(this.#deployment)))
+  }
+
   #withTemplate(template: object): KubeObject {
-    return { ...this.#deployment, spec: { ...this.#deployment.spec, paused: false, template } }
+    return { ...this.#deployment, spec: { ...this.#deployment.spec, template } }
   }
 
   /** Gives the active ReplicaSets the last template that had these copies. */
@@ -83,7 +94,7 @@ export class HeldDeployment {
     }
   }
 
-  /** Brings other values to the serving pods. Kubernetes replaces no pod of a paused Deployment, so this deletes them. */
+  /** Brings other values to the serving pods. Kubernetes replaces no pod of a held Deployment, so this deletes them. */
   async update(
     {
       copies,
@@ -106,11 +117,24 @@ export class HeldDeployment {
       await namespace.patchSpec(one, operations)
       hasPatched = true
     }
+    // Kubernetes scales only a ReplicaSet that has replicas.
+    const [newest] = this.#active
+    const { replicas } = countsOf(deployment)
+    if (!hasPatched && newest?.spec?.['replicas'] === 0 && replicas > 0)
+      await namespace.patchSpec(newest, [
+        { op: 'replace', path: '/spec/replicas', value: replicas },
+        // With another number here, the controller would only ever scale this Deployment.
+        {
+          op: 'add',
+          path: '/metadata/annotations/deployment.kubernetes.io~1desired-replicas',
+          value: String(replicas),
+        },
+      ])
+    if (isPaused(deployment)) return undefined
     // The controller must see the template before it replaces a pod.
     if (hasPatched) return blocker
     const live = pods.filter(pod => isPodOf(deployment, pod) && isLive(pod))
     const outdated = live.filter(pod => outdatedIn(pod, copies).length > 0)
-    const { replicas } = countsOf(deployment)
     const unavailable = Math.max(0, replicas - live.filter(isReady).length)
     const spare = Math.max(1, Math.floor(UNAVAILABLE_SHARE * replicas)) - unavailable
     const replaced = [

@@ -61,12 +61,18 @@ export async function runKubeSync(options: KubeSyncOptions): Promise<void> {
     group => new GroupSync(group, { ...options, print: line => options.print(`${group}: ${line}`) }, api),
   )
   const ended = new AbortController()
-  const bindings = groups.flatMap(group => group.bindings)
-  const followers = bindings.flatMap(binding => {
-    const { group, follow } = binding
-    if (follow === undefined) return []
-    return [new Follower(binding, follow, options.openSet(group, follow), options).run(ended.signal)]
-  })
+  const followers = groups
+    .flatMap(({ syncs }) => syncs)
+    .flatMap(sync => {
+      const { binding } = sync
+      const { group, follow } = binding
+      if (follow === undefined) return []
+      return [
+        new Follower(binding, follow, options.openSet(group, follow), options, () => sync.heldUpgrade).run(
+          ended.signal,
+        ),
+      ]
+    })
   try {
     while (!signal.aborted) {
       reads.clear()
@@ -107,7 +113,7 @@ interface Goal {
 class GroupSync {
   readonly #group: string
   readonly #options: KubeSyncOptions
-  readonly #syncs: readonly BindingSync[]
+  readonly syncs: readonly BindingSync[]
   readonly #defaults: DefaultCanaries
   readonly #canaries: GroupCanaries
   readonly #requests: PodRequests
@@ -129,7 +135,7 @@ class GroupSync {
     )
     const { bindings } = this
     const originals = new Map(bindings.map(({ namespace }) => [namespace, new Map<string, CopyLineage>()]))
-    this.#syncs = bindings.map(
+    this.syncs = bindings.map(
       binding => new BindingSync(binding, { ...options, api: cachedApi }, originals.get(binding.namespace)),
     )
     this.#canaries = new GroupCanaries(bindings, options)
@@ -243,7 +249,7 @@ class GroupSync {
 
   async #deliver(delivery: Delivery): Promise<readonly SyncResult[]> {
     const results = await Promise.all(
-      this.#syncs.map(async sync => {
+      this.syncs.map(async sync => {
         const result = await sync.pass(delivery)
         if (result.serving) this.#requests.observe(sync.binding, delivery.snapshot.revision, result.serving)
         return result
@@ -382,7 +388,7 @@ class GroupSync {
     const said = isProgress ? `waiting for ${blocker.why}` : (blocker?.why ?? [...new Set(notes)].join('; '))
     const { state: canary } = this.#canarySummary()
     const isStale = this.#isStaleFor(blocker)
-    const bypassed = this.#syncs.find(one => one.binding.follow !== undefined && one.lacksPolicy)?.binding
+    const bypassed = this.syncs.find(one => one.binding.follow !== undefined && one.lacksPolicy)?.binding
     // At its timeout, a policy takes a running process without an acknowledgement for hung, and rolls back.
     this.#setStatus({
       state: isStale || (blocked && this.isApplying) ? 'stale' : 'running',
@@ -390,7 +396,7 @@ class GroupSync {
       ...(blocked && { blocked }),
       ...(canary && { canary }),
       ...(this.#isIdle && { idle: true }),
-      ...escapesOf(this.#syncs, this.#options.bindings),
+      ...escapesOf(this.syncs, this.#options.bindings),
       ...(bypassed && {
         withoutAdmission: `${bypassed.namespace}/${bypassed.configMap}`.slice(0, BINDING_NAME_LENGTH_MAX),
       }),

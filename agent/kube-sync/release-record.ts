@@ -15,6 +15,8 @@ export interface Release {
   readonly edition: string
   /** Of the ConfigMap's values. Empty if they exceed the limit, so that nothing waits for an edit. */
   readonly digests: Digests
+  /** Identifies the group's values that were last committed with it. */
+  readonly committed?: string | undefined
   /** `id` identifies the data. */
   readonly secret?: { readonly edition: string; readonly id: string } | undefined
 }
@@ -87,8 +89,9 @@ export function decide(stored: ReleaseRecord | undefined, seen: Observation): De
   const { present, values, isCommitted, result, deploys } = seen
   const { uncommitted, rejected, ...last }: ReleaseRecord = stored ?? present
   const edited = changedKeys(last.digests, present.digests)
+  const valuesId = digestOf(Object.fromEntries(values)).slice(0, 10)
   const decision = (record: ReleaseRecord, isPending = false): Decision => ({
-    record,
+    record: { ...record, committed: isCommitted ? valuesId : last.committed },
     isPending,
     rolledBack: [],
   })
@@ -98,7 +101,10 @@ export function decide(stored: ReleaseRecord | undefined, seen: Observation): De
     const all = [...new Set([...(uncommitted?.deploys ?? []), ...deploys])]
     return decision({ ...present, uncommitted: { before: uncommitted?.before ?? last, deploys: all } })
   }
-  if (uncommitted !== undefined && carries(values, last, uncommitted.before))
+  // The earlier values can differ from the earlier original, after a kill switch or a rejected edit.
+  const isBackAt = (before: Release): boolean =>
+    carries(values, last, before) || (valuesId === before.committed && !carries(values, before, last))
+  if (uncommitted !== undefined && isBackAt(uncommitted.before))
     return { record: uncommitted.before, isPending: true, rolledBack: uncommitted.deploys }
   const open = isCommitted ? undefined : uncommitted
   if (edited.length === 0) {

@@ -40,10 +40,18 @@ export class ReleasedSecret {
     const found = await this.#get()
     const versions = {
       ...found?.data,
-      [presentId]: found?.data?.[presentId] ?? gzipSync(JSON.stringify(original.data ?? {})).toString('base64'),
+      [presentId]:
+        found?.data?.[presentId] ?? gzipSync(JSON.stringify(original.data ?? {})).toString('base64'),
     }
     const data = Object.fromEntries(Object.entries(versions).filter(([id]) => ids.includes(id)))
-    if (found && Object.keys(data).sort().join() === Object.keys(found.data ?? {}).sort().join()) return
+    if (
+      found &&
+      Object.keys(data).sort().join() ===
+        Object.keys(found.data ?? {})
+          .sort()
+          .join()
+    )
+      return
     const written = found
       ? await this.#namespace.patch(found, [{ op: 'add', path: '/data', value: data }])
       : await withRequiredLabels(original.metadata.labels ?? {}, labels =>

@@ -118,7 +118,9 @@ async function released(t: ExecutionContext, namespace: string, canary: object |
   t.is(await helm('v1 first one'), 'succeeded')
   await installPolicy(kube, namespace, [{ configMap: 'config', secret: 'secrets', follow: '/shop' }])
   await until('the policy is loaded', async () =>
-    JSON.stringify(await call('PATCH', 'serviceaccounts/config-konor-current?dryRun=All', {})).includes('/cached'),
+    JSON.stringify(await call('PATCH', 'serviceaccounts/config-konor-current?dryRun=All', {})).includes(
+      '/cached',
+    ),
   )
   const start = () => (sync = bound.start({ KONOR_URL: cluster.control.url, KONOR_API_KEY: key }))
   start()
@@ -172,6 +174,12 @@ withKubernetes('an upgrade passes or fails as a whole, and a kill switch passes 
   await untilEvent('RolledBack')
   await untilPods('v2 second two')
   t.deepEqual(starts(), ['v3 bad three'])
+  await call('PATCH', 'deployments/web/scale', { spec: { replicas: 3 } })
+  await bound.until('the held Deployment has scaled up', async () => (await list('pods')).length === 3)
+  await call('PATCH', 'deployments/web/scale', { spec: { replicas: 0 } })
+  await bound.until('it has no pods', async () => (await list('pods')).length === 0)
+  await call('PATCH', 'deployments/web/scale', { spec: { replicas: 2 } })
+  await untilPods('v2 second two')
   await bound.stop()
   bound.start()
   await call('DELETE', `pods/${(await list('pods'))[0]?.metadata.name}`)
@@ -193,7 +201,7 @@ withKubernetes('without kube-sync, only an edit waits, and kubectl releases it',
   t.is(await helm('v2 first two'), 'succeeded')
   await untilPods('v2 first two')
   t.is(await helm('v3 second three'), 'succeeded')
-  t.like(await call('GET', 'deployments/web'), { spec: { paused: true } })
+  t.regex(JSON.stringify((await call('GET', 'deployments/web'))?.spec), /konorkestra\/held-/)
 
   const pod = deployment('hook').spec.template
   const template = { spec: { ...pod.spec, restartPolicy: 'Never' } }
@@ -203,12 +211,29 @@ withKubernetes('without kube-sync, only an edit waits, and kubectl releases it',
   await untilPods('v2 first two')
   t.deepEqual(starts(), ['app second three', 'v2 first two'])
 
-  t.is(await tool('kubectl', 'rollout', 'resume', 'deployment/web'), 'succeeded')
+  t.is(
+    await tool('kubectl', 'annotate', '--overwrite', 'deployment/web', 'konorkestra/release=1'),
+    'succeeded',
+  )
   await untilPods('v3 second three')
   bound.start()
   await untilEvent('Committed', 2)
   await untilPods('v3 second three')
   t.deepEqual(starts(), ['v3 second three'])
+})
+
+withKubernetes('an upgrade that failed for its image arrives with a corrected one', async t => {
+  const bound = await released(t, 'image', { deployment: 'web', for: '2s' })
+  const { helm, untilPods, untilEvent, starts, statuses } = bound
+  statuses.set('second', CRASHING)
+  t.is(await helm('broken second two'), 'succeeded')
+  await untilEvent('RolledBack')
+  await untilEvent('Held', 2)
+  statuses.delete('second')
+  t.is(await helm('v2 second two'), 'succeeded')
+  await untilEvent('Committed', 2)
+  await untilPods('v2 second two')
+  t.deepEqual(starts(), ['broken second two', 'v2 second two'])
 })
 
 withKubernetes('a workload without a canary gets its upgrade at once, with an Event', async t => {
@@ -226,10 +251,12 @@ withKubernetes('a workload without a canary gets its upgrade at once, with an Ev
 
 withKubernetes('a rejected edit alone holds no later deploy, and a rollback restores a release', async t => {
   const bound = await released(t, 'later', { deployment: 'web', for: '2s' }, '40s')
-  const { helm, untilPods, untilEvent, starts, call, cluster } = bound
+  const { helm, untilPods, starts, call, cluster } = bound
   t.is(await helm('v1 bad one'), 'succeeded')
-  await untilEvent('RolledBack')
-  t.like(await call('GET', 'deployments/web'), { spec: { paused: true } })
+  await bound.until('the rejection is recorded', async () =>
+    JSON.stringify(await call('GET', 'serviceaccounts/config-konor-current')).includes('rejected'),
+  )
+  t.regex(JSON.stringify((await call('GET', 'deployments/web'))?.spec), /konorkestra\/held-/)
   t.is(await helm('v2 bad one'), 'succeeded')
   await untilPods('v2 first one')
   t.deepEqual(starts(), ['v1 bad one', 'v2 first one'])
@@ -239,5 +266,5 @@ withKubernetes('a rejected edit alone holds no later deploy, and a rollback rest
   t.like(await cluster.konor('rollout', 'abort', 'shop'), { code: 0 })
   await untilPods('v2 first one')
   t.deepEqual(starts(), ['v2 first one', 'v3 second two'])
-  t.like(await call('GET', 'deployments/web'), { spec: { paused: true } })
+  t.regex(JSON.stringify((await call('GET', 'deployments/web'))?.spec), /konorkestra\/held-/)
 })

@@ -6,7 +6,7 @@ import type { Snapshot } from '../sdk/snapshot.ts'
 import { DIRECT, HELD, markersOf, templateOf } from './canary-template.ts'
 import { type Binding, type Copy, dataOf, type Source } from './copies.ts'
 import { FollowStore } from './follow-state.ts'
-import { HeldDeployment, isHeld } from './held-deployment.ts'
+import { HeldDeployment } from './held-deployment.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
 import { type Notice, notify } from './original-events.ts'
 import { idOf, uses } from './references.ts'
@@ -35,6 +35,8 @@ export interface Upgrade extends Decision, Pick<Observation, 'present' | 'result
   readonly workloads: readonly KubeObject[]
   /** The IDs of the Deployments for which this binding's hold ends. */
   readonly releases: readonly string[]
+  /** Identifies the templates and the Secret that wait for the edit. Undefined if none does. */
+  readonly waiting: string | undefined
 }
 
 /** The hold of one followed binding. The admission policy starts it, and this class ends it. */
@@ -99,11 +101,14 @@ export class UpgradeHold {
     const id = record.secret?.id
     const isReplaced = originalSecret !== undefined && id !== undefined && id !== present.secret?.id
     const secret = (isReplaced ? await this.#secrets.read(originalSecret, id) : undefined) ?? originalSecret
-    // After a rejection, the pause only keeps the deploy tool from reporting success.
+    // After a rejection, the hold only keeps the deploy tool from reporting success.
     const releases = workloads
       .filter(one => this.#has(one, HELD) && !isPending && (record.rejected === undefined || hasDeploy(one)))
       .map(idOf)
-    return { ...decision, ...seen, original, originalSecret, secret, workloads, releases }
+    const templates = seen.deploys.flatMap(one => held.get(one)?.digest ?? [])
+    const isWaiting = isPending && (templates.length > 0 || isReplaced)
+    const waiting = isWaiting ? digestOf([present.secret?.id ?? '', ...templates]).slice(0, 16) : undefined
+    return { ...decision, ...seen, waiting, original, originalSecret, secret, workloads, releases }
   }
 
   async #resultOf({ data, binaryData }: Source): Promise<Observation['result']> {
@@ -129,7 +134,6 @@ export class UpgradeHold {
       const value = { ...templateOf(workload).metadata.annotations, [marker]: 'true' }
       await this.#namespace.patchSpec(workload, [
         { op: 'add', path: '/spec/template/metadata/annotations', value },
-        ...(canHold ? [{ op: 'add', path: '/spec/paused', value: true }] : []),
       ])
       if (!canHold) continue
       const replicaSets = await this.#namespace.selectedBy('ReplicaSet', [workload])
@@ -149,13 +153,12 @@ export class UpgradeHold {
       const key = `konorkestra/released-${this.#id}`
       const text = this.#releasedText(upgrade, workload)
       const { annotations } = workload.metadata
-      const isFreed = isHeld(workload) && this.frees(upgrade, workload)
+      const isFreed = this.frees(upgrade, workload)
       const operations = [
         ...ended.map(one => ({
           op: 'remove',
           path: `/spec/template/metadata/annotations/${one.replace('/', '~1')}`,
         })),
-        ...(isFreed ? [{ op: 'remove', path: '/spec/paused' }] : []),
         ...(annotations?.[key] === text
           ? []
           : [{ op: 'add', path: '/metadata/annotations', value: { ...annotations, [key]: text } }]),
@@ -192,11 +195,11 @@ export class UpgradeHold {
       isPending ? workloads.filter(one => this.#has(one, prefix)).map(idOf) : []
     const held = marked(HELD)
     const bypassed = marked(DIRECT).filter(id => !held.includes(id))
-    const { namespace, group } = this.#binding
-    const resume = `To release it untested, run kubectl --namespace ${namespace} rollout resume ${held.join(' ')}`
+    const { namespace } = this.#binding
+    const resume = `To release it untested, run kubectl --namespace ${namespace} annotate --overwrite ${held.join(' ')} konorkestra/release=$(date +%s)`
     const hasFailed = result === 'failed'
     const wait = hasFailed
-      ? `keeps its earlier release, because the edit failed. Roll the upgrade back, or correct it. If the edit was right, then run konor rollout retry ${group}`
+      ? `keeps its earlier release, because the edit failed. Roll the upgrade back, or correct it`
       : 'keeps its earlier release until the edit has passed its canary'
     const notices = [
       { ids: held, reason: 'Held', text: `${wait}. ${resume}`, isWarning: hasFailed },
@@ -213,9 +216,9 @@ export class UpgradeHold {
     )
   }
 
-  /** Only a Deployment can be paused. */
-  #canHold({ kind }: KubeObject): boolean {
-    return kind === 'Deployment' && this.#binding.canary !== undefined
+  /** Any other update would stop pods before admission could refuse it. */
+  #canHold({ spec }: KubeObject): boolean {
+    return Object(spec?.['strategy']).type === 'RollingUpdate' && this.#binding.canary !== undefined
   }
 
   #has(workload: KubeObject, prefix: string): boolean {

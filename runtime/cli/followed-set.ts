@@ -15,7 +15,7 @@ import type { Session } from './session.ts'
 import { shellWord } from '../lib/text/shell-word.ts'
 import { allowJumpFlags, refusedJumps } from './allow-jump.ts'
 
-const PIPELINE = { keepEdits: true, skipRejected: true, request: true }
+const PIPELINE = { keepEdits: true, request: true }
 
 type Failure = Exclude<Answer, { is: 'accepted' }>
 
@@ -28,7 +28,7 @@ export function followedSet(session: Pick<Session, 'clientFor'>, group: string, 
   }
   return {
     head,
-    async apply(data, kept, write, original, beforeSend) {
+    async apply(data, kept, { isWhole = false, redeliver, ...write }, original, beforeSend) {
       let isOutcomeUnknown = false
       try {
         const client = session.clientFor(write)
@@ -57,7 +57,7 @@ export function followedSet(session: Pick<Session, 'clientFor'>, group: string, 
         }
         const made = await client.write<JobView | RequestView>('POST', '/api/v1/apply', {
           body: { type: SOURCES_MEDIA_TYPE, text: JSON.stringify({ sources }) },
-          query: PIPELINE,
+          query: { ...PIPELINE, skipRejected: !isWhole, ...(redeliver && { redeliver }) },
           onOutcomeUnknown: () => (isOutcomeUnknown = true),
         })
         const name = `${'approvals' in made ? 'request' : 'job'}/${made.id}`

@@ -45,6 +45,32 @@ spec:
             ? [] : [JSONPatch{op: 'add', path: '/spec/template/metadata/annotations', value: {}}])
           + [JSONPatch{op: 'add', path: '/spec/template/metadata/annotations/konorkestra~1hook', value: 'true'}]
 {{- include "konor.holdBinding" (list . (printf "%s.marks" $prefix) "") }}
+---
+# A pause would hold the template too, but Helm does not wait for a paused Deployment.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $prefix }}.hold
+  labels: {{- .labels | nindent 4 }}
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE], resources: [replicasets] }
+  validations:
+    - expression: "!('konorkestra/held-{{ $id }}' in object.spec.template.metadata.?annotations.orValue({}))"
+      message: {{ printf "this upgrade is held until its edit has passed the canary: run kubectl --namespace %s describe configmap %s" .binding.namespace .binding.configMap | quote }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $prefix }}.hold
+  labels: {{- .labels | nindent 4 }}
+spec:
+  policyName: {{ $prefix }}.hold
+  validationActions: [Deny]
+  matchResources:
+    namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ quote .binding.namespace }} } }
 {{- range $kind, $original := $originals }}
 {{- $policy := printf "%s.%s-hold" $prefix (lower $kind) }}
 ---
@@ -83,20 +109,18 @@ spec:
             dyn(c.?env.orValue([]).map(e, e.name + '=' + e.?value.orValue('')))]))])
     - { name: isDeploy, expression: "variables.essences[0] != variables.essences[1]" }
     {{- if eq $kind "ConfigMap" }}
-    - name: wasHeld
-      expression: "'konorkestra/held-{{ $id }}' in variables.before && oldObject.spec.?paused.orValue(false)"
-    - name: isResumed
+    - { name: isPending, expression: "variables.isEdited || 'konorkestra/held-{{ $id }}' in variables.before" }
+    # The annotation stays for the policies of other bindings. `kubectl rollout undo` can restore an earlier value of it.
+    - name: isForced
       expression: >-
-        oldObject.spec.?paused.orValue(false) && !object.spec.?paused.orValue(false) &&
-          request.options.?fieldManager.orValue('') == 'kubectl-rollout'
-    # A pause that a user has set is not taken over, so no release ends it.
+        request.options.?fieldManager.orValue('') == 'kubectl-annotate' && 'konorkestra/release' in object.metadata.?annotations.orValue({}) &&
+          object.metadata.annotations['konorkestra/release'] != oldObject.metadata.annotations[?'konorkestra/release'].orValue('')
+    # With Recreate, Kubernetes stops the pods before it creates the ReplicaSet.
     - name: holds
       expression: >-
-        !variables.isResumed && (variables.wasHeld || variables.isEdited && variables.released[2] == 'hold' &&
-          (!oldObject.spec.?paused.orValue(false) || variables.before.exists(key, key.startsWith('konorkestra/held-'))) &&
-          (!object.spec.?paused.orValue(false) || variables.after.exists(key, key.startsWith('konorkestra/held-'))))
+        variables.isPending && !variables.isForced && variables.released[2] == 'hold' && object.spec.strategy.type != 'Recreate'
     - name: bypasses
-      expression: "variables.isEdited && !variables.holds && (variables.isDeploy || variables.isResumed)"
+      expression: "variables.isPending && !variables.holds && (variables.isDeploy || variables.isForced)"
     {{- else }}
     - { name: bypasses, expression: "variables.isEdited && variables.isDeploy" }
     {{- end }}
@@ -110,13 +134,12 @@ spec:
             : [JSONPatch{op: 'add', path: '/spec/template/metadata/annotations/konorkestra~1direct-{{ $id }}', value: 'true'}])
           {{- if eq $kind "ConfigMap" }}
           + (variables.holds
-            ? [JSONPatch{op: 'add', path: '/spec/paused', value: true},
-               JSONPatch{op: 'add', path: '/spec/template/metadata/annotations/konorkestra~1held-{{ $id }}', value: 'true'}]
+            ? [JSONPatch{op: 'add', path: '/spec/template/metadata/annotations/konorkestra~1held-{{ $id }}', value: 'true'}]
             : 'konorkestra/held-{{ $id }}' in variables.after
             ? [JSONPatch{op: 'remove', path: '/spec/template/metadata/annotations/konorkestra~1held-{{ $id }}'}] : [])
           + (has(object.metadata.annotations) ? [] : [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}}])
           + [JSONPatch{op: 'add', path: '/metadata/annotations/konorkestra~1released-{{ $id }}', value:
-              [variables.isResumed ? variables.edition : variables.released[0], variables.released[1], variables.released[2]].join(',')}]
+              [variables.isForced ? variables.edition : variables.released[0], variables.released[1], variables.released[2]].join(',')}]
           {{- end }}
 {{- include "konor.holdBinding" (list $ $policy $original) }}
 {{- end }}
