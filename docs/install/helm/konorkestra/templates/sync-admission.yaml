@@ -52,7 +52,7 @@ spec:
     - name: isJob
       expression: >-
         variables.isPod && object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == 'Job' && o.apiVersion == 'batch/v1')
-    # Empty without `follow`. _hold.tpl sets this annotation, and that of a hook.
+    # Empty without `follow`. sync-hold.yaml sets this annotation, and that of a hook.
     - name: directMarker
       expression: {{ printf "%s[params.metadata.namespace + '/' + params.metadata.name]" (toJson $direct) | quote }}
     - name: hasHold
