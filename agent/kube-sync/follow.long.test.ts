@@ -215,6 +215,7 @@ withKubernetes(
   async t => {
     const bound = await followed(t, 'first', '/imported')
     const { start, edit, konor, apply, events, untilEvent, untilResult, copy, call } = bound
+    await apply(manifest('Namespace', { path: '/shop' }, { approvals: 0, roles: { viewer: ['sync'] } }))
     await edit({ POOL: '1', PASSED: 'kept' })
     await konor('config set /imported MODE=first POOL=tuned --wait')
     await konor('config set /imported PASSWORD=horse --seal --wait')
@@ -231,8 +232,8 @@ withKubernetes(
     await untilResult('committed')
     t.is((await copy())?.data?.['POOL'], '2')
     await edit({ HOSTS: '' })
-    await untilResult('committed')
-    t.regex((await events('Notice')).join(), /HOSTS shrinks from 40 lines to 0/)
+    await untilResult('failed')
+    t.regex((await events('Refused')).join(), /HOSTS in \/imported shrinks from 40 lines to 0/)
     t.regex(await konor('config get /imported PASSWORD -o json'), /\$sealed/)
     t.notRegex(JSON.stringify([await call('GET', 'configmaps'), await call('GET', 'events')]), /horse/)
   },
