@@ -148,6 +148,8 @@ const processReportShape = wire.struct({
   canary: wire.optional(wire.oneOf(...CANARY_STATES)),
   /** It acts for workloads that run no pod, so it tests nothing. */
   idle: wire.flag,
+  /** The group has no committed revision, and its workloads ran the values of `revision` before they got it. */
+  unchanged: wire.flag,
   /** A paused workload keeps the active mitigation from its pods. */
   paused: wire.flag,
   /** `NAMESPACE/NAME` of a followed ConfigMap that no admission policy serves. */

@@ -325,7 +325,7 @@ export class GroupHost implements GroupService {
   }
 
   status(registration: Registration, reported: ProgramStatus): void {
-    const { state, said, unhealthy, drifted, blocked, canary, idle, paused } = reported
+    const { state, said, unhealthy, drifted, blocked, canary, idle, paused, unchanged } = reported
     const { withoutAdmission, unusedConfigMaps, otherSecrets } = reported
     const status = {
       state,
@@ -337,6 +337,7 @@ export class GroupHost implements GroupService {
       ...(canary && { canary }),
       ...(blocked && { blocked }),
       ...(idle && { idle }),
+      ...(unchanged && { unchanged }),
       ...(paused && { paused }),
       ...(withoutAdmission && { withoutAdmission }),
       ...(unusedConfigMaps && { unusedConfigMaps }),

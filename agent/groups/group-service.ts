@@ -84,6 +84,7 @@ export interface ProgramStatus {
   readonly blocked?: true
   /** As in `ProcessReport`. */
   readonly idle?: true
+  readonly unchanged?: true
   readonly paused?: true | undefined
   readonly withoutAdmission?: string
   readonly unusedConfigMaps?: string

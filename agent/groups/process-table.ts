@@ -425,6 +425,7 @@ function reportOf(one: ConnectedInstance | MissingProcess): ProcessReport {
     ...drift,
     ...(status?.canary && { canary: status.canary }),
     ...(status?.idle && { idle: status.idle }),
+    ...(status?.unchanged && { unchanged: status.unchanged }),
     ...(status?.paused && { paused: status.paused }),
     ...(status?.withoutAdmission && { withoutAdmission: status.withoutAdmission }),
     ...(status?.unusedConfigMaps && { unusedConfigMaps: status.unusedConfigMaps }),

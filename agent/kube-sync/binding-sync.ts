@@ -13,7 +13,7 @@ import { crashCountsOf } from './missed-crashes.ts'
 import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
 import { isLive, isReady } from './pod-failures.ts'
 import type { ServingPod } from './pod-requests.ts'
-import { idOf, outdatedIn, uses } from './references.ts'
+import { idOf, outdatedIn, referencesTo, uses } from './references.ts'
 import { RolloutCheckpoint } from './rollout-checkpoint.ts'
 import { StoredCopies } from './stored-copies.ts'
 import { type Upgrade, UpgradeHold } from './upgrade-hold.ts'
@@ -132,6 +132,17 @@ export class BindingSync {
         crashes: this.#crashes.splice(0),
       }
     }
+  }
+
+  /** Whether the workloads of a followed ConfigMap already run the values of a revision. */
+  async runsAlready(delivery: Delivery): Promise<boolean> {
+    if (this.binding.follow === undefined) return false
+    const { copies, workloads } = await this.#read(delivery)
+    // A group that was created again finds the workloads on a copy of its predecessor.
+    const hasOtherCopy = copies.some(copy =>
+      referencesTo(copy, workloads).some(({ name }) => name !== copy.name && name !== copy.original),
+    )
+    return !hasOtherCopy && this.#copies.keepsFirstData(delivery.snapshot, await this.#copies.list())
   }
 
   /** Creates the copies of a revision. It changes no workload, and not the admission parameter. */

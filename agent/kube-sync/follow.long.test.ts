@@ -1,6 +1,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
+import { isBaking } from '../../runtime/core/contract/bake-phases.ts'
+import type { GroupView } from '../../runtime/core/contract/views.ts'
 import { manifest } from '../../simulations/crash/crash-cluster.ts'
 import {
   type KubernetesApi,
@@ -77,6 +79,46 @@ async function followed(t: ExecutionContext, namespace: string, follow = '/shop'
   const tools = { konor, apply, until, events, untilEvent, edit, untilResult, copy, untilCopied, findings }
   return { ...bound, ...tools, start }
 }
+
+for (const [MODE, result] of [
+  ['first', 'commits without a bake'],
+  ['other', 'takes its policy'],
+] as const)
+  withKubernetes(`the first revision of a declared group ${result} with the ${MODE} data`, async t => {
+    t.timeout(600_000)
+    const binding = { group: 'new', follow: '/new' }
+    const { cluster, call, start, untilPods } = await bindNamespace(
+      t,
+      kube,
+      `new-${MODE}`,
+      undefined,
+      binding,
+    )
+    await call('POST', 'deployments', deployment('web'))
+    // A group without nodes commits at once under any policy.
+    await cluster.addAgent(
+      'n2',
+      (await cluster.konor('token', 'create', '--label=cluster=new')).stdout.trim(),
+    )
+    await cluster.joined(2)
+    const file = join(cluster.directory, 'new.yaml')
+    const spec = { sets: ['/new', '/above'], policy: 'guarded-strict', nodes: { cluster: 'new' } }
+    const set = (path: string, value: string) => manifest('ConfigSet', { path }, { entries: { MODE: value } })
+    writeFileSync(file, set('/new', 'first') + set('/above', MODE) + manifest('Group', { name: 'new' }, spec))
+    t.like(await cluster.konor('apply', '-f', file), { code: 0 })
+    const { url } = cluster.control
+    start({ KONOR_SOCKET: cluster.socketOf('n2'), KONOR_URL: url, KONOR_API_KEY: cluster.control.apiKey() })
+    const group = async () => (await cluster.control.send<GroupView>('GET', '/api/v1/groups/new')).body
+    const isBakingOrOver = async () => {
+      const { committed, rollout } = await group()
+      return committed !== null || (MODE === 'other' && isBaking(rollout?.phase ?? ''))
+    }
+    await untilPods(MODE)
+    await pollUntil(`the revision ${result}`, isBakingOrOver, LONG_POLL_OPTIONS)
+    // A promotion would be in the journal before this write.
+    await cluster.konor('config', 'set', '/later', 'KEY=1')
+    t.is((await group()).committed !== null, MODE === 'first')
+  })
 
 withKubernetes(
   'a bad edit stops at the canary, stays out of the next edit, and a revert ends it',

@@ -102,6 +102,8 @@ interface Goal {
   availableSinceMs?: number | undefined
   isApplied?: boolean
   isMitigation?: boolean
+  /** The group had no committed revision, and the pods already ran these values. */
+  isUnchanged?: boolean
   /** The crashes from before this process started. Once the revision is applied, each pass reports one. */
   readonly missed: string[]
   formerKeys?: readonly FormerKey[] | undefined
@@ -153,6 +155,11 @@ class GroupSync {
   /** Whether a rollout still waits for the response. */
   get #isAwaited(): boolean {
     return this.isApplying && this.#waitedMs < (this.#client?.deadlineMs ?? 0)
+  }
+
+  get #workloadFlags(): Pick<ProgramStatus, 'idle' | 'unchanged'> {
+    const isUnchanged = this.#goal?.isUnchanged === true && this.#committedRevision === 0
+    return { ...(this.#isIdle && { idle: true }), ...(isUnchanged && { unchanged: true }) }
   }
 
   get #waitedMs(): number {
@@ -208,9 +215,20 @@ class GroupSync {
       return this.#canaries.sweep()
     }
     if (!(await this.#readFormerKeys(client, goal)) && goal.isApplied !== true) return
+    goal.isUnchanged ??= await this.#runsAlready(goal)
+    if (goal !== this.#goal) return
+    if (goal.isUnchanged) goal.trial = null
     if (goal.trial !== null && this.#canaries.holds(goal.trial, this.#committedRevision))
       return this.#runCanaries(goal, goal.trial)
     return this.#update(client, goal)
+  }
+
+  /** After an error, the revision takes its whole policy. */
+  async #runsAlready(goal: Goal): Promise<boolean> {
+    if (this.#committedRevision !== 0) return false
+    const delivery = this.#deliveryOf(goal)
+    const results = await Promise.all(this.syncs.map(sync => sync.runsAlready(delivery).catch(() => false)))
+    return results.every(Boolean)
   }
 
   /** A candidate that central has just withdrawn has lost its mark, and must not reach the workloads either. */
@@ -305,8 +323,9 @@ class GroupSync {
   }
 
   #canarySummary(): CanarySummary {
-    const { trial, snapshot } = this.#goal ?? {}
-    return this.#canaries.summaryOf(trial ?? undefined, snapshot?.revision !== this.#committedRevision)
+    const { trial, snapshot, isUnchanged = false } = this.#goal ?? {}
+    const isCandidate = !isUnchanged && snapshot?.revision !== this.#committedRevision
+    return this.#canaries.summaryOf(trial ?? undefined, isCandidate)
   }
 
   /** A canary pod must not serve requests while nothing watches it. */
@@ -395,7 +414,7 @@ class GroupSync {
       ...(said !== '' && { said }),
       ...(blocked && { blocked }),
       ...(canary && { canary }),
-      ...(this.#isIdle && { idle: true }),
+      ...this.#workloadFlags,
       ...escapesOf(this.syncs, this.#options.bindings),
       ...(bypassed && {
         withoutAdmission: `${bypassed.namespace}/${bypassed.configMap}`.slice(0, BINDING_NAME_LENGTH_MAX),

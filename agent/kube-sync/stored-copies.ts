@@ -144,6 +144,20 @@ export class StoredCopies {
     return { copies: [map, hasSealed ? await this.#withBaseline(copy, stored) : copy], warnings }
   }
 
+  /** Whether a revision leaves the data as the original had it when following started. */
+  async keepsFirstData(snapshot: Snapshot, stored: readonly KubeObject[]): Promise<boolean> {
+    const { plain, sealed } = dataOf(this.#binding, snapshot)
+    const { data, binaryData } = (await this.#history.read(stored))?.rest ?? {}
+    if (data === undefined || Object.keys(sealed).length > 0) return false
+    const first = {
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: '' },
+      data: { ...data, ...binaryData },
+    }
+    return configMapCopy(this.#binding, { ...first.data, ...plain }, first, []).equalsOriginal
+  }
+
   /** Returns the data that may pass through. With `follow`, that is the original's data at the start of following. */
   #passable(
     original: Source | undefined,

@@ -15,6 +15,7 @@ export interface ProgramStatus {
   /** `NAMESPACE/NAME` of a followed ConfigMap that no admission policy serves. */
   readonly withoutAdmission?: string
   /** As in `ProcessReport`. */
+  readonly unchanged?: true
   readonly unusedConfigMaps?: string
   readonly otherSecrets?: string
   readonly canary?: CanaryState
@@ -28,13 +29,21 @@ export function statusFields(
     blocked,
     canary,
     idle,
+    unchanged,
     paused,
     withoutAdmission,
     unusedConfigMaps,
     otherSecrets,
   }: { readonly state: string; readonly said?: string | undefined } & Pick<
     ProgramStatus,
-    'blocked' | 'canary' | 'idle' | 'paused' | 'withoutAdmission' | 'unusedConfigMaps' | 'otherSecrets'
+    | 'blocked'
+    | 'canary'
+    | 'idle'
+    | 'unchanged'
+    | 'paused'
+    | 'withoutAdmission'
+    | 'unusedConfigMaps'
+    | 'otherSecrets'
   >,
   unhealthy: string | undefined,
   drifted: readonly string[],
@@ -44,6 +53,7 @@ export function statusFields(
     said: said ?? null,
     ...(blocked && { blocked }),
     ...(idle && { idle }),
+    ...(unchanged && { unchanged }),
     ...(paused && { paused }),
     ...(withoutAdmission && { withoutAdmission }),
     ...(unusedConfigMaps && { unusedConfigMaps }),

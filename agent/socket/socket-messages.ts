@@ -124,6 +124,7 @@ const socketRequestShape = wire.union(
       unhealthy: wire.optional(reasonShape),
       blocked: wire.flag,
       idle: wire.flag,
+      unchanged: wire.flag,
       paused: wire.flag,
       withoutAdmission: wire.optional(bindingNameShape),
       unusedConfigMaps: wire.optional(bindingNameShape),

@@ -262,7 +262,7 @@ withCluster('kube-sync may edit only its path, and changes wait for approval', a
   t.is(decodeToken(await stored('shop-token')).group, 'shop')
 })
 
-withCluster('a binding gets its Group and Namespace, and the running data commits at once', async t => {
+withCluster('a binding gets its Group and Namespace, unless they are declared', async t => {
   const release = await openRelease(t, 'short')
   const { app, run, konor } = release
   const groupNamed = async (name: string) =>
@@ -272,14 +272,7 @@ withCluster('a binding gets its Group and Namespace, and the running data commit
       metadata: { name },
       data: { PORT: '80' },
     })
-  // A group without nodes would commit at once under any policy.
   const nodes = { cluster: 'konor-sync' }
-  await release.agent('prod', (await konor(['token', 'create', '--label=cluster=konor-sync'])).out.trim())
-  await pollUntil(
-    'the node is alive',
-    async () => (await konor(['get', 'nodes'])).out.includes('alive'),
-    LONG,
-  )
   await konor(['config', 'set', '/other', 'PORT=81'])
   const file = join(release.home, 'own.json')
   writeFileSync(
@@ -308,7 +301,9 @@ withCluster('a binding gets its Group and Namespace, and the running data commit
   })
   await run()
   t.is((await groupNamed('own')).policy, 'gradual')
-  t.like(await groupNamed('other'), { policy: 'guarded', committed: null })
+  t.like(await groupNamed('other'), { policy: 'guarded' })
+  await release.agent('prod', (await konor(['token', 'create', '--label=cluster=konor-sync'])).out.trim())
+  await pollUntil('the node joins', async () => (await groupNamed('web')).counts.live === 1, LONG)
   const env = { KONOR_API_KEY: await release.stored('konor-sync-key', 'short') }
   t.like(await konor(['config', 'set', '/web', 'PORT=82'], { env }), { code: 0 })
   await pollUntil('the edit bakes', async () => (await groupNamed('web')).rollout?.revision === 2, LONG)

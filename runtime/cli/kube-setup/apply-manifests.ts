@@ -3,7 +3,6 @@ import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { messageHeaders, SETUP_MESSAGE } from '../../core/contract/change-message.ts'
 import type { RequestView } from '../../core/contract/request-views.ts'
 import { SOURCES_MEDIA_TYPE } from '../../core/contract/rest-terms.ts'
-import { RUNNING_IN_LABEL } from '../../core/contract/running-label.ts'
 import type { JobView } from '../../core/contract/views.ts'
 import type { ManifestSource } from '../../core/manifest/manifest-document.ts'
 import { printWarnings } from '../cli-io.ts'
@@ -50,7 +49,7 @@ export async function missingFollowedSets(
 ): Promise<readonly ManifestSource[]> {
   const declared = declaredIn(sources, 'ConfigSet', 'path')
   const missing: ManifestSource[] = []
-  for (const { follow: path, group, namespace, configMap } of bindings) {
+  for (const { follow: path, namespace, configMap } of bindings) {
     if (path === undefined) continue
     const file = `the ConfigMap ${namespace}/${configMap}`
     if (declared.includes(path))
@@ -61,8 +60,7 @@ export async function missingFollowedSets(
       continue
     const original = await api('GET', `/api/v1/namespaces/${namespace}/configmaps/${configMap}`)
     const { data: entries = {} } = (original ?? {}) as { readonly data?: object }
-    const labels = original && { [RUNNING_IN_LABEL]: group }
-    missing.push(manifestOf(file, 'ConfigSet', { path, labels }, { entries }))
+    missing.push(manifestOf(file, 'ConfigSet', { path }, { entries }))
   }
   return missing
 }

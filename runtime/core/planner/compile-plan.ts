@@ -120,7 +120,7 @@ function moveOf(
   const own = policyRef(group, declared?.policy ?? observed?.policy ?? '', policies)
   // No process starts without values, so later waves would only keep a new service down.
   const policy = committed === null ? inOneWave(own) : own
-  return { ...advanced, group, observed, policy: policyFor?.(policy, group, advanced.sets) ?? policy }
+  return { ...advanced, group, observed, policy: policyFor?.(policy) ?? policy }
 }
 
 /** Returns whether the group has already committed this vector. */
@@ -168,9 +168,7 @@ export function planRetry(
     finishPlan({
       kind: 'retry',
       heads: [],
-      moves: [
-        { ...advanced, group, observed: found, policy: policyFor?.(policy, group, advanced.sets) ?? policy },
-      ],
+      moves: [{ ...advanced, group, observed: found, policy: policyFor?.(policy) ?? policy }],
       unchanged: [],
       entriesOf,
       seals: observed.seals,

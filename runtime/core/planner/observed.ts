@@ -79,9 +79,7 @@ export interface Desired {
   /** Like `pinFor`, for a group's first revision. */
   readonly firstPinFor?: ((group: string, path: string, head: Pin) => Pin) | undefined
   /** Returns the policy to use in place of a group's own. */
-  readonly policyFor?:
-    | ((own: ResolvedPolicy, group: string, sets: readonly string[]) => ResolvedPolicy)
-    | undefined
+  readonly policyFor?: ((own: ResolvedPolicy) => ResolvedPolicy) | undefined
   /** Decides whether an affected group gets a revision. By default, it gets one if its vector changes. */
   readonly needsRevision?: ((group: string, vector: PinVector, isChanged: boolean) => boolean) | undefined
 }

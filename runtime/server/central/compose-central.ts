@@ -34,6 +34,7 @@ import { refusedTokens } from '../../monitoring/health/refused-tokens.ts'
 import { linkFaults } from '../../monitoring/health/link-faults.ts'
 import { blockedSyncs } from '../../monitoring/health/blocked-syncs.ts'
 import { driftedFiles, unwritableDisks } from '../../monitoring/health/watch-node-reports.ts'
+import { commitRunningData } from './operations/commit-running-data.ts'
 import { ReviewWatch } from './writes/review-watch.ts'
 
 export interface ComposedCentral {
@@ -78,6 +79,7 @@ export async function composeLeader(
   const watch = { leader, requests: checks.requests, clock, logger }
   if (history.recoveryControl === undefined)
     closers.push(
+      commitRunningData(leader, logger),
       watchWaitingRollouts(watch),
       watchRoutes({ ...watch, policiesOf: group => optionsOfChain(leader.view, group) }),
     )

@@ -108,6 +108,7 @@ export function processViews(subscription: SubscriptionContext): readonly Proces
       unreadLines: _unreadLines,
       canary: _canary,
       idle: _idle,
+      unchanged: _unchanged,
       paused: _paused,
       withoutAdmission: _withoutAdmission,
       unusedConfigMaps: _unusedConfigMaps,

@@ -36,7 +36,6 @@ import { pinnedEntries } from '../../committed-values.ts'
 import type { Pin } from '../../../../../actors/domain/revision.ts'
 import { eventualPolicy, urgentPolicy } from './immediate-jobs.ts'
 import { needsImmediateRevision } from './replacing-plans.ts'
-import { startsWithRunningData } from './running-data.ts'
 import { runAtOnce, type Sliced, sliceSize } from '../../../kernel/slices.ts'
 
 /** A job's plan, ready for an input: the part that the state retains, and the blobs that must be durable with it. */
@@ -177,10 +176,7 @@ function* compileUnordered(
             ? pins.ownHead(path, head)
             : pins.firstPinFor(group, upstreamAfter(view, groups, group), path, pins.ownHead(path, head)),
         )),
-    policyFor: (own, group, sets) => {
-      if (startsWithRunningData(view, documents, { group, sets })) return eventualPolicy()
-      return delivery?.job.ignoresRequests ? withoutRequestWatch(own) : own
-    },
+    policyFor: delivery?.job.ignoresRequests && withoutRequestWatch,
     needsRevision:
       immediate &&
       needsImmediateRevision(view, declaredGroupNames(request), request.withdrawn, immediate === 'undo'),
