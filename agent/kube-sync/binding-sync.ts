@@ -90,6 +90,8 @@ export class BindingSync {
   lacksPolicy = false
   /** `Upgrade.waiting` of the last pass. */
   heldUpgrade: string | undefined
+  /** `Upgrade.defersEdits` of the last pass. */
+  defersEdits = false
   /** The workloads and Jobs that used the ConfigMap or the Secret in the last pass that could check. */
   users: readonly KubeObject[] | undefined
   readonly #namespace: NamespaceApi
@@ -216,6 +218,7 @@ export class BindingSync {
     const reading = await this.#read(delivery)
     const { all, stored, workloads, pods, copies, upgrade } = reading
     this.heldUpgrade = upgrade?.waiting
+    this.defersEdits = upgrade?.defersEdits === true
     const checkpoint = await this.#checkpoint.read()
     if (this.#lineage.steps.length === 0) this.#lineage.steps = checkpoint?.steps ?? []
     this.#lineage.observe(snapshot.digest, copies)

@@ -35,6 +35,8 @@ export type Answer =
       readonly isOutcomeUnknown?: boolean
     }
 
+const DEFERRED: Answer = { is: 'unreachable', why: 'the previous upgrade has not committed yet' }
+
 /** The ConfigSet that a binding follows into. Only the reads throw. */
 export interface FollowedSet {
   /**
@@ -54,6 +56,12 @@ export interface FollowedSet {
   progress(name: string): Promise<Progress | undefined>
 }
 
+/** What the last pass over the workloads found. See `Upgrade`. */
+export interface UpgradeStatus {
+  readonly heldUpgrade?: string | undefined
+  readonly defersEdits?: boolean
+}
+
 /** Data that central has not accepted yet. */
 interface Edit {
   readonly digest: string
@@ -71,20 +79,19 @@ export class Follower {
   readonly #ports: SyncPorts
   readonly #namespace: NamespaceApi
   readonly #store: FollowStore
-  readonly #heldUpgrade: () => string | undefined
+  readonly #upgrade: UpgradeStatus
   #state: FollowState | undefined
   #edit: Edit | undefined
   #problem: string | undefined
 
-  /** @param heldUpgrade Identifies the templates and the Secret that wait for the edit, if any do. */
   constructor(
     binding: Binding,
     path: string,
     set: FollowedSet,
     ports: SyncPorts,
-    heldUpgrade = (): string | undefined => undefined,
+    upgrade: UpgradeStatus = {},
   ) {
-    this.#heldUpgrade = heldUpgrade
+    this.#upgrade = upgrade
     this.#binding = binding
     this.#path = path
     this.#set = set
@@ -131,7 +138,7 @@ export class Follower {
 
   /** A canary can reject a good edit for the image or the Secret of its upgrade. */
   #withUpgrade(state: FollowState): FollowState {
-    const upgrade = this.#heldUpgrade()
+    const upgrade = this.#upgrade.heldUpgrade
     if (upgrade === undefined || upgrade === state.upgrade) return state
     const last = state.submissions.at(-1)
     const isCorrected = state.upgrade !== undefined && last?.reported === 'RolledBack'
@@ -154,20 +161,23 @@ export class Follower {
     const editedAtMs = state.unconfirmedAtMs ?? edit.editedMs + wallOffsetMs
     // The response can be lost, and this process can end before it arrives.
     const sent = { ...state, differences, unconfirmedAtMs: editedAtMs }
-    const answer = await this.#set.apply(
-      data,
-      kept,
-      {
-        message: `ConfigMap ${namespace}/${configMap}, version ${original.metadata.resourceVersion}`,
-        // Data that follows an unconfirmed edit must not end a mitigation that followed that edit.
-        startedMs: Math.min(edit.editedMs, editedAtMs - wallOffsetMs),
-        // Without a value of the edit, the held upgrade would be a mix.
-        isWhole: this.#heldUpgrade() !== undefined,
-        redeliver: edit.digest === state.digest ? state.redeliver : undefined,
-      },
-      this.#binding,
-      () => this.#store.write(sent, original, edit.failure ?? PENDING),
-    )
+    const answer =
+      this.#upgrade.defersEdits === true
+        ? DEFERRED
+        : await this.#set.apply(
+            data,
+            kept,
+            {
+              message: `ConfigMap ${namespace}/${configMap}, version ${original.metadata.resourceVersion}`,
+              // Data that follows an unconfirmed edit must not end a mitigation that followed that edit.
+              startedMs: Math.min(edit.editedMs, editedAtMs - wallOffsetMs),
+              // Without a value of the edit, the held upgrade would be a mix.
+              isWhole: this.#upgrade.heldUpgrade !== undefined,
+              redeliver: edit.digest === state.digest ? state.redeliver : undefined,
+            },
+            this.#binding,
+            () => this.#store.write(sent, original, edit.failure ?? PENDING),
+          )
     const next = answer.is === 'unrecorded' ? await this.#keepDifferences(state, original) : state
     if (!isDeepStrictEqual(next, state)) return next
     const settled = { digest: edit.digest, unconfirmedAtMs: undefined, redeliver: undefined }

@@ -67,11 +67,7 @@ export async function runKubeSync(options: KubeSyncOptions): Promise<void> {
       const { binding } = sync
       const { group, follow } = binding
       if (follow === undefined) return []
-      return [
-        new Follower(binding, follow, options.openSet(group, follow), options, () => sync.heldUpgrade).run(
-          ended.signal,
-        ),
-      ]
+      return [new Follower(binding, follow, options.openSet(group, follow), options, sync).run(ended.signal)]
     })
   try {
     while (!signal.aborted) {

@@ -268,3 +268,14 @@ withKubernetes('a rejected edit alone holds no later deploy, and a rollback rest
   t.deepEqual(starts(), ['v2 first one', 'v3 second two'])
   t.regex(JSON.stringify((await call('GET', 'deployments/web'))?.spec), /konorkestra\/held-/)
 })
+
+withKubernetes('a bad upgrade during the bake of a good one leaves the pods on the good one', async t => {
+  const bound = await released(t, 'second', { deployment: 'web', for: '2s' }, '20s')
+  const { helm, untilPods, untilEvent, starts } = bound
+  t.is(await helm('v2 second two'), 'succeeded')
+  await untilPods('v2 second two')
+  t.is(await helm('v3 bad three'), 'succeeded')
+  await untilEvent('RolledBack')
+  await untilPods('v2 second two')
+  t.deepEqual(starts(), ['v2 second two', 'v3 bad three'])
+})

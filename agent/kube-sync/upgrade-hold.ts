@@ -37,6 +37,11 @@ export interface Upgrade extends Decision, Pick<Observation, 'present' | 'result
   readonly releases: readonly string[]
   /** Identifies the templates and the Secret that wait for the edit. Undefined if none does. */
   readonly waiting: string | undefined
+  /**
+   * A released upgrade has not committed. A new edit would replace its job, and so return the pods to the release
+   * before it. False if the original has the data of that release.
+   */
+  readonly defersEdits: boolean
 }
 
 /** The hold of one followed binding. The admission policy starts it, and this class ends it. */
@@ -108,7 +113,19 @@ export class UpgradeHold {
     const templates = seen.deploys.flatMap(one => held.get(one)?.digest ?? [])
     const isWaiting = isPending && (templates.length > 0 || isReplaced)
     const waiting = isWaiting ? digestOf([present.secret?.id ?? '', ...templates]).slice(0, 16) : undefined
-    return { ...decision, ...seen, waiting, original, originalSecret, secret, workloads, releases }
+    const { before = present, deploys = [] } = record.uncommitted ?? {}
+    const defersEdits = deploys.length > 0 && changedKeys(before.digests, present.digests).length > 0
+    return {
+      ...decision,
+      ...seen,
+      waiting,
+      defersEdits,
+      original,
+      originalSecret,
+      secret,
+      workloads,
+      releases,
+    }
   }
 
   async #resultOf({ data, binaryData }: Source): Promise<Observation['result']> {
