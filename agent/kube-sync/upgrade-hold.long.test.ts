@@ -270,11 +270,16 @@ withKubernetes('a rejected edit alone holds no later deploy, and a rollback rest
 })
 
 withKubernetes('a bad upgrade during the bake of a good one leaves the pods on the good one', async t => {
-  const bound = await released(t, 'second', { deployment: 'web', for: '2s' }, '20s')
-  const { helm, untilPods, untilEvent, starts } = bound
+  const bound = await released(t, 'second', { deployment: 'web', for: '2s' }, '10m')
+  const { helm, untilPods, untilEvent, starts, until, cluster } = bound
   t.is(await helm('v2 second two'), 'succeeded')
   await untilPods('v2 second two')
   t.is(await helm('v3 bad three'), 'succeeded')
+  await untilEvent('Waiting')
+  await until(
+    'the good one is promoted',
+    async () => (await cluster.konor('rollout', 'promote', 'shop')).code === 0,
+  )
   await untilEvent('RolledBack')
   await untilPods('v2 second two')
   t.deepEqual(starts(), ['v2 second two', 'v3 bad three'])
