@@ -80,6 +80,7 @@ const TESTS = [
     'changes',
     'rollout',
     'rollout-card',
+    'live',
     'on-call',
     'deployments',
     'environments',

@@ -1145,6 +1145,8 @@ export interface Node {
     readonly stale: boolean
     /** how the node joined the group */
     readonly via?: "token" | "labels"
+    /** the node's status in this group, as in the node map */
+    readonly status?: "refused" | "harmed" | "gone" | "offline" | "unhealthy" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
   }>
   readonly processes: ReadonlyArray<{
     readonly group: string
@@ -2287,7 +2289,7 @@ export interface GetDoctorAnswer {
 
 export interface GetSearchAnswer {
   readonly items: ReadonlyArray<{
-    readonly kind: "group" | "node" | "configset" | "key" | "deployment" | "offer" | "policy" | "person" | "request" | "job"
+    readonly kind: "group" | "node" | "configset" | "key" | "deployment" | "offer" | "policy" | "source" | "team" | "person" | "request" | "job"
     readonly name: string
     /** the ConfigSet that contains the key */
     readonly path?: string
@@ -2484,6 +2486,11 @@ export interface GetFlagsAnswer {
       readonly detail?: string
       /** true if this status is still rolling out */
       readonly candidate?: boolean
+      /** present while some of the group's nodes lack its committed revision, and may serve another status */
+      readonly nodes?: {
+        readonly delivered: number
+        readonly total: number
+      }
     }>
   }>
   /** true if the search reached a limit. Narrow it with `below` */
@@ -2686,7 +2693,7 @@ export interface GetGroupsNameRevisionsRevisionTimelineAnswer {
         /** ISO 8601, UTC */
         readonly at: string
         /** `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it */
-        readonly is: "refused" | "gone" | "offline" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
+        readonly is: "refused" | "harmed" | "gone" | "offline" | "unhealthy" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
         readonly reason?: string
       }>
     }>
@@ -2769,7 +2776,7 @@ export interface GetGroupsNameRevisionsRevisionTimelineAnswer {
       /** ISO 8601, UTC */
       readonly at: string
       /** `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it */
-      readonly is: "refused" | "gone" | "offline" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
+      readonly is: "refused" | "harmed" | "gone" | "offline" | "unhealthy" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
       readonly reason?: string
     }>
   }
@@ -2783,7 +2790,7 @@ export interface GetNodeMapAnswer {
     readonly title: string
     readonly statuses: ReadonlyArray<{
       /** `has it` means delivered: the agent serves the revision. `applied` means that a process acknowledged it */
-      readonly is: "refused" | "gone" | "offline" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
+      readonly is: "refused" | "harmed" | "gone" | "offline" | "unhealthy" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
       readonly nodes: ReadonlyArray<string>
     }>
     readonly harmed?: ReadonlyArray<string>

@@ -1,4 +1,3 @@
-import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import { connect } from '../../agent/sdk/connect.ts'
 import type { JobView } from '../../runtime/core/contract/views.ts'
@@ -6,12 +5,8 @@ import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { InspectorUser, openBrowser } from './browse.ts'
+import { inspect } from './inspect.test.kit.ts'
 
-const VIEWS = [
-  ['dark', 1280, 'dark'],
-  ['phone', 375, 'light'],
-  ['light', 1280, 'light'],
-] as const
 const WAIT = { timeout: 120_000 }
 
 /** Starts staging with one node and production with four. Only production fails its requests with the typo. */
@@ -47,22 +42,6 @@ async function startShop(t: ExecutionContext, mayRestore: Promise<void>): Promis
   await Promise.all(['staging', 'prod', 'prod', 'prod', 'prod'].map(startNode))
   await pollUntil('the processes have a baseline', () => served > 1_000, { timeoutMs: WAIT.timeout })
   return cluster
-}
-
-/** Checks the page in both themes and at phone width. `KONOR_SCREENSHOTS=DIR` saves each view. */
-async function inspect(t: ExecutionContext, person: InspectorUser, state: string): Promise<void> {
-  const { page } = person
-  const directory = process.env['KONOR_SCREENSHOTS']
-  for (const [view, width, colorScheme] of VIEWS) {
-    await page.emulateMedia({ colorScheme })
-    await page.setViewportSize({ width, height: 900 })
-    // The timeline chooses its labels by its measured width, one frame after the resize.
-    await page.evaluate('new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))')
-    if (directory !== undefined)
-      await page.screenshot({ path: join(directory, `${state}-${view}.png`), fullPage: true })
-    t.is(await page.evaluate('document.documentElement.scrollWidth'), width, `${state} ${view}`)
-    if (view !== 'phone') t.deepEqual(await person.accessibilityViolations(), [], `${state} ${view}`)
-  }
 }
 
 /** Runs in the browser. */

@@ -35,7 +35,8 @@ export const FLAG_STATUS_TITLES: readonly (readonly [FlagUse['status'], string])
 ]
 
 /** The text after a group's name, such as ` (region=eu; on 10%, off 90%)`. */
-export function flagUseSuffix({ variant, detail, candidate }: FlagUse): string {
-  const parts = [variant, detail, candidate && 'rolling out'].filter(Boolean)
+export function flagUseSuffix({ variant, detail, candidate, nodes }: FlagUse): string {
+  const reach = nodes && `delivered to ${nodes.delivered} of ${nodes.total} nodes`
+  const parts = [variant, detail, candidate && 'rolling out', reach].filter(Boolean)
   return parts.length === 0 ? '' : ` (${parts.join('; ')})`
 }

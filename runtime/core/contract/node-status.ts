@@ -1,13 +1,15 @@
-import type { GroupNodeView } from './views.ts'
+import type { GroupNodeView, NodeView } from './views.ts'
 
 /**
  * A node's status for one revision, most urgent first. `has it` means that the agent serves the revision. `applied`,
- * `gone` and `stale` describe a process.
+ * `gone`, `unhealthy` and `stale` describe a process. `harmed` means that the node has applied a candidate which harms it.
  */
 export const NODE_ROLLOUT_STATUSES = [
   'refused',
+  'harmed',
   'gone',
   'offline',
+  'unhealthy',
   'stale',
   'suspect',
   'offered',
@@ -29,7 +31,15 @@ export const LINK_FAULT_TEXTS = {
   stalling: 'has a link that keeps stalling, probably because of an MTU black hole',
 } as const
 
-const UNHEALTHY_STATUSES = new Set<NodeRolloutStatus>(['refused', 'gone', 'offline', 'stale', 'suspect'])
+const UNHEALTHY_STATUSES = new Set<NodeRolloutStatus>([
+  'refused',
+  'harmed',
+  'gone',
+  'offline',
+  'unhealthy',
+  'stale',
+  'suspect',
+])
 
 export function isUnhealthyStatus(status: NodeRolloutStatus): boolean {
   return UNHEALTHY_STATUSES.has(status)
@@ -38,6 +48,16 @@ export function isUnhealthyStatus(status: NodeRolloutStatus): boolean {
 /** Returns a sort key that puts the most urgent status first. */
 export function urgencyOf(status: NodeRolloutStatus): number {
   return NODE_ROLLOUT_STATUSES.indexOf(status)
+}
+
+/** Returns a node's most urgent status among its groups, or its liveness if it has no group. */
+export function overallStatus({
+  liveness,
+  groups,
+}: Pick<NodeView, 'liveness' | 'groups'>): NodeRolloutStatus {
+  return (
+    groups.flatMap(({ status }) => status ?? []).sort((a, b) => urgencyOf(a) - urgencyOf(b))[0] ?? liveness
+  )
 }
 
 const STATUS_BY_PHASE: Readonly<Record<string, NodeRolloutStatus>> = {

@@ -14,6 +14,7 @@ import {
   time,
 } from '../manifest/json-schema.ts'
 import { joinedVia, nodeLabels } from './group-views.ts'
+import { NODE_ROLLOUT_STATUSES } from './node-status.ts'
 import { optionalProcessFields, processFields } from './process-view.ts'
 
 export type Liveness = Infer<typeof liveness>
@@ -36,7 +37,13 @@ export const nodeSchema = object(
           digest: nullable(digest),
           stale: boolean,
         },
-        { via: joinedVia },
+        {
+          via: joinedVia,
+          status: {
+            ...oneOf(...NODE_ROLLOUT_STATUSES),
+            description: "the node's status in this group, as in the node map",
+          },
+        },
       ),
     ),
     processes: array(object({ group: text(), ...processFields }, optionalProcessFields)),

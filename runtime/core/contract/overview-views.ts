@@ -140,6 +140,8 @@ export const FOUND_KINDS = [
   'deployment',
   'offer',
   'policy',
+  'source',
+  'team',
   'person',
   'request',
   'job',

@@ -91,6 +91,11 @@ const flagUse = object(
     variant: text('the token labels of the nodes that have this status instead'),
     detail: text('a description such as `on 10%, off 90%`'),
     candidate: flag('true if this status is still rolling out'),
+    nodes: {
+      ...object({ delivered: integer, total: integer }),
+      description:
+        "present while some of the group's nodes lack its committed revision, and may serve another status",
+    },
   },
 )
 /** A flag's status in one group. */

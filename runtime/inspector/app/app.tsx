@@ -1,15 +1,18 @@
 import { Fragment } from 'preact'
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
+import { useEffect, useLayoutEffect } from 'preact/hooks'
 import type { CentralView } from '../../core/contract/fleet-views.ts'
+import type { NeedsView } from '../../core/contract/overview-views.ts'
 import { isCutOff } from '../data/api.ts'
-import { connection, listen } from '../data/live.ts'
+import { connection, isUnreachable, listen } from '../data/live.ts'
 import { usePointInTime } from '../data/point-in-time.ts'
-import { Needs, usePolledNeeds } from '../data/needs.ts'
+import { Needs } from '../data/needs.ts'
+import { useResource } from '../data/resource.ts'
 import { failOverTo, watchForFailover, otherCentrals } from '../data/other-centrals.ts'
 import { failedOverFrom, isSessionExpired, session } from '../data/session.ts'
 import { useStore } from '../data/store.ts'
 import { hasUnsavedInput } from '../data/unsaved-input.ts'
 import { useNow } from '../parts/time.tsx'
+import { LeftWriteBanners } from '../parts/write-result.tsx'
 import { formatSpan } from '../parts/format-text.ts'
 import { UnsentBar } from '../pages/config/unsent-bar.tsx'
 import { SignInPage } from '../pages/sign-in/sign-in-page.tsx'
@@ -23,11 +26,11 @@ const LIGHT_LUMINANCE_MIN = 0.179
 
 export function App() {
   const who = useStore(session)
-  const { state } = useStore(connection)
+  const isAway = useStore(isUnreachable)
   if (who === undefined)
     return (
       <p class="quiet" role="status">
-        {state === 'away' ? 'Central is unreachable. Retrying…' : 'Loading…'}
+        {isAway ? 'Central is unreachable. Retrying…' : 'Loading…'}
       </p>
     )
   return who === null ? <SignInPage /> : <Shell />
@@ -41,7 +44,7 @@ function Shell() {
   useEffect(listenForShortcuts, [])
   // Focus the heading, so that screen readers announce the new page. A deferred effect could interrupt typing.
   useLayoutEffect(() => document.querySelector<HTMLElement>('h1')?.focus({ preventScroll: true }), [path])
-  const needs = usePolledNeeds()
+  const needs = useResource<NeedsView>('/needs')
   return (
     <Needs.Provider value={needs}>
       <a class="skip" href="#main">
@@ -61,6 +64,7 @@ function Shell() {
           </p>
         )}
         <UnreachableBanner />
+        <LeftWriteBanners />
         <CutOffBanner />
         <FailedOverBanner />
         <HistoricalViewBanner />
@@ -85,18 +89,14 @@ function SessionExpiredBanner() {
   )
 }
 
-/** A stream that closes because central changed its role reconnects within this time, so no banner is needed. */
-const BANNER_DELAY_MS = 1_000
-
 /** Banner for an unreachable central. Shows the age of the displayed data. */
 function UnreachableBanner() {
-  const { state, lastSeenMs } = useStore(connection)
+  const { lastSeenMs } = useStore(connection)
   const others = useStore(otherCentrals)
   const now = useNow(1_000)
-  const disconnectedAtMs = useRef(0)
+  const isAway = useStore(isUnreachable)
   const isOut = useStore(isSessionExpired)
-  if (state !== 'away') disconnectedAtMs.current = now
-  if (isOut || now - disconnectedAtMs.current < BANNER_DELAY_MS) return null
+  if (isOut || !isAway) return null
   return (
     <p class="banner bad" role="status">
       Central is unreachable. This page was last updated {formatSpan(now - lastSeenMs)} ago. Retrying

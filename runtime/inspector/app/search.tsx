@@ -20,6 +20,8 @@ const KINDS: Readonly<Record<FoundKind, readonly [word: string, href: (found: Fo
   deployment: ['deployment', ({ name }) => deploymentHref(name)],
   offer: ['offer', ({ name }) => offerHref(name)],
   policy: ['policy', ({ name }) => `/policies/${encodeURIComponent(name)}`],
+  source: ['source', ({ name }) => `/sources/${encodeURIComponent(name)}`],
+  team: ['team', ({ name }) => `/keys?find=${encodeURIComponent(name)}`],
   person: ['user', ({ name }) => `/audit?actor=${encodeURIComponent(name)}`],
   request: ['request', ({ name }) => `/requests/${name}`],
   job: ['job', ({ name }) => `/jobs/${name}`],
@@ -129,7 +131,7 @@ function rowsOf({ text, found }: SearchResult): readonly Row[] {
   const isAddress = rows.length === 0 && /^[a-z-]+\/\S+$/.test(text)
   if (isAddress) return [{ word: 'actor', name: text, href: addressHref(text), detail: 'Open this address' }]
   const wanted = text.toLowerCase()
-  const pages = INSPECTOR_SECTIONS.filter(({ title }) => title.toLowerCase().startsWith(wanted)).map(
+  const pages = INSPECTOR_SECTIONS.filter(({ title }) => title.toLowerCase().includes(wanted)).map(
     ({ title, path }) => ({ word: 'page', name: title, href: path }),
   )
   // A page comes first only for its whole title, and never before a resource of that name.

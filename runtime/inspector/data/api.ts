@@ -16,6 +16,8 @@ export interface FieldError {
   readonly message: string
 }
 
+const NO_ANSWER = 'no-answer'
+
 /** An error response. `status` is 0 if there was no response. */
 export class Problem extends Error {
   readonly status: number
@@ -41,6 +43,11 @@ export class Problem extends Error {
   /** Whether central accepts the rejected change with `force=true`. */
   get needsForce(): boolean {
     return this.code === 'KONOR_ENGINE_NEEDS_FORCE'
+  }
+
+  /** Whether central's answer is missing, so that a write may have been made. A proxy's error has no code. */
+  get isUnanswered(): boolean {
+    return this.code === NO_ANSWER || (this.code === '' && (this.status === 502 || this.status === 504))
   }
 
   /** Whether central is unavailable, so that the same request may succeed later. */
@@ -143,12 +150,14 @@ async function fetchApi(path: string, init: RequestInit): Promise<Response> {
     return response
   } catch (cause) {
     if (init.signal?.aborted === true) throw cause
-    throw new Problem(0, { title: 'central is unreachable' })
+    throw new Problem(0, { code: NO_ANSWER })
   }
 }
 
 async function bodyOf<Body>(response: Response): Promise<Body> {
-  const text = await response.text()
+  const text = await response.text().catch(() => {
+    throw new Problem(0, { code: NO_ANSWER })
+  })
   const body = parseBody(text)
   if (response.ok) return body as Body
   if (response.status === 401 && sessionManager?.hasEnded() === true)

@@ -16,6 +16,22 @@ export interface Connection {
 
 export const connection = createStore<Connection>({ state: 'connecting', lastSeenMs: Date.now() })
 
+/** A stream that closes because central changed its role reconnects within this time. */
+const RECONNECT_MS = 1_000
+
+/** Whether central has been away for longer than a reconnection takes. */
+export const isUnreachable = createStore(false)
+let awayTimer: number | undefined
+connection.subscribe(() => {
+  if (connection.get().state === 'away') {
+    awayTimer ??= window.setTimeout(() => isUnreachable.set(true), RECONNECT_MS)
+    return
+  }
+  window.clearTimeout(awayTimer)
+  awayTimer = undefined
+  isUnreachable.set(false)
+})
+
 /**
  * Records a response from central. While the stream is live, the displayed data is current as of that response, even
  * without recent events.

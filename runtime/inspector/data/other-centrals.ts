@@ -1,6 +1,6 @@
 import { currentHref } from '../app/route.ts'
 import type { CentralView } from '../../core/contract/fleet-views.ts'
-import { Problem, send } from './api.ts'
+import { send } from './api.ts'
 import { BASE } from './base.ts'
 import { connection, markSeen, reopenStream } from './live.ts'
 import { createStore } from './store.ts'
@@ -20,21 +20,19 @@ let ticket: string | undefined
 
 /**
  * Periodically fetches the other centrals and a sign-in ticket, because both must be known before this central fails.
- * Calls `onSilence` if there is no response. Returns a function that stops polling.
+ * Returns a function that stops polling.
  */
-function rememberCentrals(onSilence: () => void): () => void {
+function rememberCentrals(): () => void {
   const refresh = async (): Promise<void> => {
     try {
       const given = await send<TicketView>('POST', '/session/tickets', {
         signal: AbortSignal.timeout(RESPONSE_MS_MAX),
         isAutomatic: true,
       })
-      markSeen()
       ticket = given.ticket
       otherCentrals.set(mergedWithKnown(given.centrals))
-    } catch (thrown) {
+    } catch {
       // Retain the known centrals and the ticket. Failover needs them.
-      if (!(thrown instanceof Problem) || thrown.status === 0) onSilence()
     }
   }
   void refresh()
@@ -64,7 +62,9 @@ export function failOverTo({ url }: CentralView): void {
 /** A central that only restarted responds again within this time. */
 const UNREACHABLE_AFTER_MS = 2_000
 const POLL_MS = 500
-const HEALTH_TIMEOUT_MS = 3_000
+/** With the banner's delay, these two add up to less than five seconds. */
+const HEARTBEAT_MS = 1_000
+const HEALTH_TIMEOUT_MS = 2_500
 /** Maximum time that a browser needs to reopen a stream. */
 const STREAM_MS_MAX = 3_000
 
@@ -92,7 +92,16 @@ export function watchForFailover(): () => void {
     }
     isProbing = false
   }
-  const forget = rememberCentrals(() => void probe())
+  // The stream of a central that hangs stays open, so only a request shows that it answers.
+  const beat = async (): Promise<void> => {
+    if (!document.hidden && !isProbing) {
+      if (await isReachable(`${location.origin}${BASE}`)) markSeen()
+      else void probe()
+    }
+    if (!isOver) window.setTimeout(() => void beat(), HEARTBEAT_MS)
+  }
+  void beat()
+  const forget = rememberCentrals()
   const unsubscribe = connection.subscribe(() => connection.get().state === 'away' && void probe())
   return () => {
     isOver = true
@@ -111,13 +120,13 @@ async function firstReachable(centrals: readonly CentralView[]): Promise<Central
 async function isReachable(url: string): Promise<boolean> {
   try {
     const signal = AbortSignal.timeout(HEALTH_TIMEOUT_MS)
-    const { type, ok } = await fetch(`${url}/health`, {
+    const { status } = await fetch(`${url}/health`, {
       mode: new URL(url).origin === location.origin ? 'same-origin' : 'no-cors',
-      credentials: 'omit',
       cache: 'no-store',
       signal,
     })
-    return ok || type === 'opaque'
+    // A proxy reports a missing central with a 5xx status. An opaque response has the status 0.
+    return status < 500
   } catch {
     return false
   }

@@ -15,8 +15,8 @@ export interface Resource<Body> {
 const REFETCH_MS_MIN = 400
 /** Poll interval for data that changes without events, such as the number of nodes that applied a candidate. */
 const CONTINUOUS_POLL_MS = 1_000
-/** Poll interval for work that finishes without an event, such as slow nodes after their rollout. */
-const OPEN_WORK_POLL_MS = 5_000
+/** Poll interval for all other current data. Much changes without an event, such as a process that exits. */
+const POLL_MS = 5_000
 /**
  * Idle time per unit of request time. Requests take at most a fifth of the time, so large lists are polled less often.
  */
@@ -25,8 +25,6 @@ const IDLE_PER_REQUEST = 4
 export interface ResourceOptions<Body> {
   /** True while the data changes continuously. */
   readonly changesContinuously?: (data: Body) => boolean
-  /** True while the data shows unfinished or open-ended work that changes without events. */
-  readonly isOpen?: (data: Body) => boolean
   /** The path specifies its own point in time, regardless of the page's. */
   readonly hasOwnPointInTime?: boolean
   /** The data spans all of history, regardless of the page's point in time. */
@@ -38,7 +36,7 @@ export interface ResourceOptions<Body> {
 export type Read<Body> = (path: string, signal: AbortSignal, onPartial: (part: Body) => void) => Promise<Body>
 
 /**
- * Fetches a path, and refetches it after events. An undefined path fetches nothing. A historical view fetches only
+ * Fetches a path, and refetches it after events and every few seconds. An undefined path fetches nothing. A historical view fetches only
  * once.
  */
 export function useResource<Body>(
@@ -106,19 +104,14 @@ function watchPath<Body>(
       isSettled = !isLive
       show(data)
       tookMs = Date.now() - requestedMs
-      const { changesContinuously, isOpen } = options.current
-      const restMs =
-        changesContinuously?.(data) === true
-          ? CONTINUOUS_POLL_MS
-          : isOpen?.(data) === true
-            ? OPEN_WORK_POLL_MS
-            : undefined
-      if (restMs !== undefined) refetch(Math.max(restMs, tookMs * IDLE_PER_REQUEST))
+      const restMs = options.current.changesContinuously?.(data) === true ? CONTINUOUS_POLL_MS : POLL_MS
+      refetch(Math.max(restMs, tookMs * IDLE_PER_REQUEST))
     } catch (thrown) {
       if (ended.signal.aborted) return
       if (thrown instanceof Problem) update({ problem: thrown })
-      if (!(thrown instanceof Problem) || thrown.isUnavailable) refetch(CONTINUOUS_POLL_MS)
-      else isSettled = !isLive
+      const isUnavailable = !(thrown instanceof Problem) || thrown.isUnavailable
+      if (!isUnavailable) isSettled = !isLive
+      refetch(isUnavailable ? CONTINUOUS_POLL_MS : POLL_MS)
     } finally {
       isFetching = false
       if (isDue && !ended.signal.aborted) scheduleRefetch()

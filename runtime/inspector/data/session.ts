@@ -1,7 +1,7 @@
 import { currentRoute, navigate, currentHref } from '../app/route.ts'
 import type { WhoView } from '../../core/contract/request-views.ts'
 import type { SessionView } from '../../core/contract/session-views.ts'
-import { getJson, setSessionManager, Problem, send, setCsrfToken } from './api.ts'
+import { getJson, setSessionManager, Problem, problemOf, send, setCsrfToken } from './api.ts'
 import { BASE } from './base.ts'
 import { connection, reopenStream } from './live.ts'
 import { createStore } from './store.ts'
@@ -31,6 +31,7 @@ function startSession(found: SessionView): void {
 function adoptSession(found: SessionView): void {
   setCsrfToken(found.csrf)
   isSessionExpired.set(false)
+  refusedSignIn.set(undefined)
   session.set(found)
 }
 
@@ -76,6 +77,8 @@ const RETURN_PAGE_KEY = 'konor-wanted'
 /** Why the identity provider or central rejected the sign-in. */
 export const refusedSignIn = createStore<Problem | undefined>(undefined)
 
+const USED_LINK = 'This sign-in link was already used, or has expired. Run konor ui for a new one.'
+
 const SECRETS = {
   /** From a link that `konor ui` printed. */
   code: '/session',
@@ -97,8 +100,10 @@ export async function resumeSession(): Promise<void> {
       const found = await send<SessionView & { readonly from?: string }>('POST', SECRETS[name], { body })
       if (found.from !== undefined) failedOverFrom.set(found.from)
       return startSession(found)
-    } catch {
-      // The secret is used or expired. An earlier session may still be valid.
+    } catch (thrown) {
+      // An earlier session may still be valid. Without one, the sign-in page shows the reason.
+      if (name === 'code' && !problemOf(thrown).isUnavailable)
+        refusedSignIn.set(new Problem(401, { detail: USED_LINK }))
     }
   }
   await resumeStoredSession()

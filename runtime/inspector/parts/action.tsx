@@ -4,7 +4,7 @@ import { usePointInTime } from '../data/point-in-time.ts'
 import { session } from '../data/session.ts'
 import { createStore, type Store, useStore } from '../data/store.ts'
 import { capitalize } from './format-text.ts'
-import { useAttempt } from './panel.tsx'
+import { followWrite, useWrite } from './write-result.tsx'
 
 export interface ActionProps {
   /** The action's name, as in the CLI. */
@@ -41,6 +41,12 @@ export function Action(props: ActionProps) {
   // Snapshot the props, because the page keeps updating behind the dialog and the user must confirm what they read.
   const [confirming, setConfirming] = useState<ActionProps>()
   const [isReasonShown, setReasonShown] = useState(false)
+  const pending = useRef<Promise<unknown> | undefined>(undefined)
+  const onClose = (): void => {
+    if (pending.current !== undefined) void followWrite(`${capitalize(verb)} ${object}`, pending.current)
+    pending.current = undefined
+    setConfirming(undefined)
+  }
   const open = (): void => {
     if (why !== undefined) return setReasonShown(true)
     setConfirming(props)
@@ -67,8 +73,8 @@ export function Action(props: ActionProps) {
         </span>
       )}
       {confirming !== undefined && (
-        <dialog ref={dialog} onClose={() => setConfirming(undefined)} aria-label={`${verb} ${object}`}>
-          <Confirmation {...confirming} close={() => dialog.current?.close()} />
+        <dialog ref={dialog} onClose={onClose} aria-label={`${verb} ${object}`}>
+          <Confirmation {...confirming} pending={pending} close={() => dialog.current?.close()} />
         </dialog>
       )}
     </>
@@ -93,6 +99,12 @@ export function useBlocker(disabledReason: string | undefined): string | undefin
   return disabledReason
 }
 
+interface ConfirmationProps extends ActionProps {
+  readonly close: () => void
+  /** The write that the open dialog waits for. */
+  readonly pending: { current: Promise<unknown> | undefined }
+}
+
 const AT_ONCE = createStore(true)
 
 function Confirmation({
@@ -104,15 +116,22 @@ function Confirmation({
   act,
   isDestructive,
   close,
-}: ActionProps & { readonly close: () => void }) {
-  const [notice, attempt] = useAttempt()
-  const [isInProgress, setUnderWay] = useState(false)
+  pending,
+}: ConfirmationProps) {
+  const [notice, attempt, isInProgress] = useWrite()
   const isRead = useStore(isShown)
-  const confirm = async (): Promise<void> => {
-    setUnderWay(true)
-    await attempt(() => act().then(close))
-    setUnderWay(false)
-  }
+  const confirm = (): Promise<void> =>
+    attempt(async () => {
+      const answer = act()
+      pending.current = answer
+      const isOwn = (): boolean => pending.current === answer
+      try {
+        await answer
+        if (isOwn()) close()
+      } finally {
+        if (isOwn()) pending.current = undefined
+      }
+    })
   return (
     <>
       <h2>
@@ -123,7 +142,7 @@ function Confirmation({
       {notice}
       <footer>
         <button type="button" autofocus onClick={close}>
-          {verb === 'cancel' ? 'Close' : 'Cancel'}
+          {verb === 'cancel' || isInProgress ? 'Close' : 'Cancel'}
         </button>
         <button
           type="button"

@@ -4,7 +4,7 @@ import { useBlocker } from './action.tsx'
 import { ShowButton } from './redacted.tsx'
 import '../styles/forms.css'
 import { type Choice, Options } from './inputs.tsx'
-import { useAttempt } from './panel.tsx'
+import { useWrite } from './write-result.tsx'
 
 interface FieldProps {
   readonly label: string
@@ -61,16 +61,13 @@ interface FormProps {
 /** A form with one submit button. Errors from central appear above the button. */
 export function Form({ label, denied, missingInput, isDone = false, discard, act, children }: FormProps) {
   const why = useBlocker(denied)
-  const [notice, attempt] = useAttempt()
+  const [notice, attempt, isInProgress] = useWrite()
   const [isTried, setTried] = useState(false)
-  const [isInProgress, setUnderWay] = useState(false)
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     setTried(missingInput !== undefined)
     if (why !== undefined || missingInput !== undefined || isInProgress) return
-    setUnderWay(true)
     await attempt(act)
-    setUnderWay(false)
   }
   const blocker = why ?? (isTried ? missingInput : undefined)
   return (

@@ -8,6 +8,7 @@ export type Tone = 'good' | 'busy' | 'waits' | 'warn' | 'bad' | 'quiet'
 const TONES: Readonly<Record<string, Tone>> = {
   alive: 'good',
   applied: 'good',
+  'has it': 'good',
   committed: 'good',
   proved: 'good',
   steady: 'good',
@@ -28,6 +29,8 @@ const TONES: Readonly<Record<string, Tone>> = {
   changing: 'busy',
   deleting: 'busy',
   deploying: 'busy',
+  offered: 'busy',
+  stored: 'busy',
   queued: 'busy',
   reacting: 'busy',
   rolling: 'busy',

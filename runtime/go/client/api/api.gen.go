@@ -737,6 +737,7 @@ const (
 	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsApplied       GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "applied"
 	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsDraining      GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "draining"
 	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsGone          GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "gone"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsHarmed        GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "harmed"
 	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsHasIt         GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "has it"
 	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsLeft          GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "left"
 	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsNotOfferedYet GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "not offered yet"
@@ -746,6 +747,7 @@ const (
 	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsStale         GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "stale"
 	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsStored        GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "stored"
 	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsSuspect       GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "suspect"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsUnhealthy     GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs = "unhealthy"
 )
 
 // Valid indicates whether the value is a known member of the GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs enum.
@@ -760,6 +762,8 @@ func (e GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs) Valid() bo
 	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsDraining:
 		return true
 	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsGone:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsHarmed:
 		return true
 	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsHasIt:
 		return true
@@ -779,6 +783,8 @@ func (e GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIs) Valid() bo
 		return true
 	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsSuspect:
 		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWavesWaysStepsIsUnhealthy:
+		return true
 	default:
 		return false
 	}
@@ -791,6 +797,7 @@ const (
 	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsApplied       GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "applied"
 	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsDraining      GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "draining"
 	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsGone          GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "gone"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsHarmed        GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "harmed"
 	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsHasIt         GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "has it"
 	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsLeft          GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "left"
 	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsNotOfferedYet GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "not offered yet"
@@ -800,6 +807,7 @@ const (
 	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsStale         GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "stale"
 	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsStored        GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "stored"
 	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsSuspect       GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "suspect"
+	GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsUnhealthy     GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs = "unhealthy"
 )
 
 // Valid indicates whether the value is a known member of the GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs enum.
@@ -814,6 +822,8 @@ func (e GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs) Valid() bool {
 	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsDraining:
 		return true
 	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsGone:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsHarmed:
 		return true
 	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsHasIt:
 		return true
@@ -832,6 +842,8 @@ func (e GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIs) Valid() bool {
 	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsStored:
 		return true
 	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsSuspect:
+		return true
+	case GetGroupsNameRevisionsRevisionTimelineAnswerWayStepsIsUnhealthy:
 		return true
 	default:
 		return false
@@ -962,6 +974,7 @@ const (
 	GetNodeMapAnswerPartsStatusesIsApplied       GetNodeMapAnswerPartsStatusesIs = "applied"
 	GetNodeMapAnswerPartsStatusesIsDraining      GetNodeMapAnswerPartsStatusesIs = "draining"
 	GetNodeMapAnswerPartsStatusesIsGone          GetNodeMapAnswerPartsStatusesIs = "gone"
+	GetNodeMapAnswerPartsStatusesIsHarmed        GetNodeMapAnswerPartsStatusesIs = "harmed"
 	GetNodeMapAnswerPartsStatusesIsHasIt         GetNodeMapAnswerPartsStatusesIs = "has it"
 	GetNodeMapAnswerPartsStatusesIsLeft          GetNodeMapAnswerPartsStatusesIs = "left"
 	GetNodeMapAnswerPartsStatusesIsNotOfferedYet GetNodeMapAnswerPartsStatusesIs = "not offered yet"
@@ -971,6 +984,7 @@ const (
 	GetNodeMapAnswerPartsStatusesIsStale         GetNodeMapAnswerPartsStatusesIs = "stale"
 	GetNodeMapAnswerPartsStatusesIsStored        GetNodeMapAnswerPartsStatusesIs = "stored"
 	GetNodeMapAnswerPartsStatusesIsSuspect       GetNodeMapAnswerPartsStatusesIs = "suspect"
+	GetNodeMapAnswerPartsStatusesIsUnhealthy     GetNodeMapAnswerPartsStatusesIs = "unhealthy"
 )
 
 // Valid indicates whether the value is a known member of the GetNodeMapAnswerPartsStatusesIs enum.
@@ -985,6 +999,8 @@ func (e GetNodeMapAnswerPartsStatusesIs) Valid() bool {
 	case GetNodeMapAnswerPartsStatusesIsDraining:
 		return true
 	case GetNodeMapAnswerPartsStatusesIsGone:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsHarmed:
 		return true
 	case GetNodeMapAnswerPartsStatusesIsHasIt:
 		return true
@@ -1003,6 +1019,8 @@ func (e GetNodeMapAnswerPartsStatusesIs) Valid() bool {
 	case GetNodeMapAnswerPartsStatusesIsStored:
 		return true
 	case GetNodeMapAnswerPartsStatusesIsSuspect:
+		return true
+	case GetNodeMapAnswerPartsStatusesIsUnhealthy:
 		return true
 	default:
 		return false
@@ -1078,6 +1096,8 @@ const (
 	GetSearchAnswerItemsKindPerson     GetSearchAnswerItemsKind = "person"
 	GetSearchAnswerItemsKindPolicy     GetSearchAnswerItemsKind = "policy"
 	GetSearchAnswerItemsKindRequest    GetSearchAnswerItemsKind = "request"
+	GetSearchAnswerItemsKindSource     GetSearchAnswerItemsKind = "source"
+	GetSearchAnswerItemsKindTeam       GetSearchAnswerItemsKind = "team"
 )
 
 // Valid indicates whether the value is a known member of the GetSearchAnswerItemsKind enum.
@@ -1102,6 +1122,10 @@ func (e GetSearchAnswerItemsKind) Valid() bool {
 	case GetSearchAnswerItemsKindPolicy:
 		return true
 	case GetSearchAnswerItemsKindRequest:
+		return true
+	case GetSearchAnswerItemsKindSource:
+		return true
+	case GetSearchAnswerItemsKindTeam:
 		return true
 	default:
 		return false
@@ -1612,6 +1636,66 @@ func (e NamespaceRollback) Valid() bool {
 	case NamespaceRollbackApproval:
 		return true
 	case NamespaceRollbackInstant:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for NodeGroupsStatus.
+const (
+	NodeGroupsStatusAbsent        NodeGroupsStatus = "absent"
+	NodeGroupsStatusAlive         NodeGroupsStatus = "alive"
+	NodeGroupsStatusApplied       NodeGroupsStatus = "applied"
+	NodeGroupsStatusDraining      NodeGroupsStatus = "draining"
+	NodeGroupsStatusGone          NodeGroupsStatus = "gone"
+	NodeGroupsStatusHarmed        NodeGroupsStatus = "harmed"
+	NodeGroupsStatusHasIt         NodeGroupsStatus = "has it"
+	NodeGroupsStatusLeft          NodeGroupsStatus = "left"
+	NodeGroupsStatusNotOfferedYet NodeGroupsStatus = "not offered yet"
+	NodeGroupsStatusOffered       NodeGroupsStatus = "offered"
+	NodeGroupsStatusOffline       NodeGroupsStatus = "offline"
+	NodeGroupsStatusRefused       NodeGroupsStatus = "refused"
+	NodeGroupsStatusStale         NodeGroupsStatus = "stale"
+	NodeGroupsStatusStored        NodeGroupsStatus = "stored"
+	NodeGroupsStatusSuspect       NodeGroupsStatus = "suspect"
+	NodeGroupsStatusUnhealthy     NodeGroupsStatus = "unhealthy"
+)
+
+// Valid indicates whether the value is a known member of the NodeGroupsStatus enum.
+func (e NodeGroupsStatus) Valid() bool {
+	switch e {
+	case NodeGroupsStatusAbsent:
+		return true
+	case NodeGroupsStatusAlive:
+		return true
+	case NodeGroupsStatusApplied:
+		return true
+	case NodeGroupsStatusDraining:
+		return true
+	case NodeGroupsStatusGone:
+		return true
+	case NodeGroupsStatusHarmed:
+		return true
+	case NodeGroupsStatusHasIt:
+		return true
+	case NodeGroupsStatusLeft:
+		return true
+	case NodeGroupsStatusNotOfferedYet:
+		return true
+	case NodeGroupsStatusOffered:
+		return true
+	case NodeGroupsStatusOffline:
+		return true
+	case NodeGroupsStatusRefused:
+		return true
+	case NodeGroupsStatusStale:
+		return true
+	case NodeGroupsStatusStored:
+		return true
+	case NodeGroupsStatusSuspect:
+		return true
+	case NodeGroupsStatusUnhealthy:
 		return true
 	default:
 		return false
@@ -3999,6 +4083,12 @@ type GetFlagsAnswer struct {
 			From  string `json:"from"`
 			Group string `json:"group"`
 
+			// Nodes present while some of the group's nodes lack its committed revision, and may serve another status
+			Nodes *struct {
+				Delivered int64 `json:"delivered"`
+				Total     int64 `json:"total"`
+			} `json:"nodes,omitempty"`
+
 			// Status `partial` depends on the user. `other` serves no boolean, for example because it is disabled
 			Status GetFlagsAnswerItemsGroupsStatus `json:"status"`
 
@@ -5522,6 +5612,9 @@ type Node struct {
 		Staged *int64  `json:"staged"`
 		Stale  bool    `json:"stale"`
 
+		// Status the node's status in this group, as in the node map
+		Status *NodeGroupsStatus `json:"status,omitempty"`
+
 		// Via how the node joined the group
 		Via *NodeGroupsVia `json:"via,omitempty"`
 	} `json:"groups"`
@@ -5577,6 +5670,9 @@ type Node struct {
 	// VersionSkew how the agent version compares to central's, omitted if equal. Two builds of one release are `differs`
 	VersionSkew *NodeVersionSkew `json:"versionSkew,omitempty"`
 }
+
+// NodeGroupsStatus the node's status in this group, as in the node map
+type NodeGroupsStatus string
 
 // NodeGroupsVia how the node joined the group
 type NodeGroupsVia string

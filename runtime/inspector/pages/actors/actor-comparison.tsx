@@ -30,7 +30,7 @@ export function ActorComparison({ path, actor, events }: ActorComparisonProps) {
   const before = useResource<ActorAtView>(since > 0 ? `${path}?at=${since}` : undefined, {
     hasOwnPointInTime: true,
   })
-  const [thenAt, pageAt] = [useTimeOf(since), useTimeOf(seq ?? 0)]
+  const [then, { at: pageAt }] = [useRecord(since), useRecord(seq ?? 0)]
   const [short, setShort] = useState<number>()
   const [notice, attempt] = useAttempt()
 
@@ -40,12 +40,13 @@ export function ActorComparison({ path, actor, events }: ActorComparisonProps) {
     navigate(withQuery(route, { since: String(found.seq) }), { replace: true })
   }
   const wasAbsent = since === 0 || before.problem?.status === 404
+  const isBeyondJournal = then.last !== undefined && since > then.last
   const renderComparison = (was: ActorAtView | undefined) => (
     <>
       <div class="two-moments">
         <ActorSnapshot
           title={since === 0 ? 'Before the first record' : `After record ${since}`}
-          at={thenAt}
+          at={then.at}
           actor={was}
         />
         <ActorSnapshot title={seq === undefined ? 'Now' : `After record ${seq}`} at={pageAt} actor={actor} />
@@ -67,17 +68,26 @@ export function ActorComparison({ path, actor, events }: ActorComparisonProps) {
           The journal covers less than one day, so this comparison starts at its oldest record.
         </p>
       )}
-      {wasAbsent ? renderComparison(undefined) : <Loaded of={before}>{renderComparison}</Loaded>}
+      {isBeyondJournal && (
+        <p class="note warn">
+          Record {since} does not exist. The journal ends at record {then.last}.
+        </p>
+      )}
+      {wasAbsent ? (
+        (since === 0 || then.at !== undefined) && renderComparison(undefined)
+      ) : (
+        <Loaded of={before}>{renderComparison}</Loaded>
+      )}
     </Panel>
   )
 }
 
-/** Returns when a record was written. Undefined for 0, and while loading. */
-function useTimeOf(seq: number): string | undefined {
+/** Returns when a record was written, and the journal's last record. Both are undefined for 0, and while loading. */
+function useRecord(seq: number): { readonly at: string | undefined; readonly last: number | undefined } {
   const { data } = useResource<RecordsView>(seq > 0 ? `/records?around=${seq}&limit=1` : undefined, {
     hasOwnPointInTime: true,
   })
-  return data?.items.find(one => one.seq === seq)?.at
+  return { at: data?.items.find(one => one.seq === seq)?.at, last: data?.last }
 }
 
 /** Returns the newest record at a time, or the oldest record if the journal starts later. */

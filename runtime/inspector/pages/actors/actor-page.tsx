@@ -12,7 +12,7 @@ import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { seqOf, clockTime } from '../../parts/format-text.ts'
 import { Messages } from './messages.tsx'
 import { ActorComparison } from './actor-comparison.tsx'
-import { RecentSteps } from './recent-steps.tsx'
+import { RecentSteps, useLatestChanges } from './recent-steps.tsx'
 import { stateAt } from '../../../../actors/domain/statechart-parts.ts'
 import { arcsOf, type Options, RANKS } from '../../../core/drawing/statechart-arcs.ts'
 import { Reason } from '../../parts/status.tsx'
@@ -27,6 +27,7 @@ const EVENTS_MAX = 100
 const LISTED = 30
 
 interface TimelineProps {
+  readonly path: string
   readonly events: readonly EventView[]
   /** The record that last changed the actor, as of the page's point in time. */
   readonly changedSeq: number | undefined
@@ -36,12 +37,14 @@ interface TimelineProps {
 export function ActorPage({ address }: { readonly address: string }) {
   const path = `/actors/${address.split('/').map(encodeURIComponent).join('/')}`
   const { seq } = usePointInTime()
-  const actor = useResource<ActorAtView>(path, { isOpen: ({ ended }) => !ended })
+  const actor = useResource<ActorAtView>(path)
   const events = useEvents(`${path}/events`, actor.data?.changedSeq)
   return (
     <>
       <Heading title={address} kind="actor" />
-      <Loaded of={events}>{items => <Timeline events={items} changedSeq={actor.data?.changedSeq} />}</Loaded>
+      <Loaded of={events}>
+        {items => <Timeline path={path} events={items} changedSeq={actor.data?.changedSeq} />}
+      </Loaded>
       <Loaded of={actor}>
         {found => (
           <>
@@ -134,10 +137,12 @@ function ActorState({ actor }: { readonly actor: ActorAtView }) {
 }
 
 /** Shows an actor's events on a slider. The slider selects the record that the whole page shows. */
-function Timeline({ events, changedSeq }: TimelineProps) {
+function Timeline({ path, events, changedSeq }: TimelineProps) {
   const route = useRoute()
   const { seq } = usePointInTime()
-  const records = [...new Set(events.map(({ id }) => seqOf(id)))].sort((a, b) => a - b)
+  // Some actors publish no event until they end.
+  const changes = useLatestChanges(events.length === 0 ? path : undefined)
+  const records = [...new Set([...changes, ...events.map(({ id }) => seqOf(id))])].sort((a, b) => a - b)
   const chosen =
     seq === undefined
       ? records.length

@@ -89,7 +89,9 @@ function Box({ box: { id, borders, title, notes }, href, classes }: BoxProps) {
       <text class="name" x={title.x} y={title.y}>
         {title.text}
       </text>
-      <LabelText plate={undefined} lines={notes} />
+      <g class="state-notes">
+        <LabelText plate={undefined} lines={notes} />
+      </g>
     </g>
   )
   return href === undefined ? shape : <a href={href}>{shape}</a>
@@ -140,7 +142,7 @@ function boxOf({ id, kind, addresses }: Participant): GraphNode {
   // Truncate the start, because names of one kind differ at the end.
   const note = name.length > NAME_LENGTH_MAX ? `…${name.slice(1 - NAME_LENGTH_MAX)}` : name
   const notes = note === '' ? [] : [note]
-  const width = Math.max(96, text.length * CHAR_WIDTH * 1.25 + 24, note.length * CHAR_WIDTH * 1.1 + 16)
+  const width = Math.max(96, text.length * CHAR_WIDTH * 1.25 + 24, note.length * CHAR_WIDTH * 1.1 + 24)
   const height = 34 + notes.length * LINE
   return { id, notes, width, height, labels: [{ text, width, height: LINE }], ...(isMany && { mark: 'end' }) }
 }

@@ -23,7 +23,7 @@ interface History {
 export function RecentSteps({ path }: { readonly path: string }) {
   const route = useRoute()
   const read = useMemo(createHistoryReader, [path])
-  const history = useResource<History>(path, { read, isOpen: () => true })
+  const history = useResource<History>(path, { read })
   const hrefAt = (seq: number): string => withQuery(route, { at: String(seq) })
   const older = history.data?.records[RECORDS_MAX - 1]?.actor?.previousSeq
   return (
@@ -62,6 +62,12 @@ export function RecentSteps({ path }: { readonly path: string }) {
       </Loaded>
     </Panel>
   )
+}
+
+/** Returns the records that last changed an actor, whatever point in time the page shows. */
+export function useLatestChanges(path: string | undefined): readonly number[] {
+  const read = useMemo(createHistoryReader, [path])
+  return useResource<History>(path, { read, spansAllHistory: true }).data?.records.map(({ seq }) => seq) ?? []
 }
 
 function rowsOf({ seq, at, actor }: RecordDetailView) {

@@ -4,11 +4,13 @@ import type { GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { navigate, useRoute } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
-import { Heading, Loaded } from '../../parts/panel.tsx'
-import { formatLocalInput } from '../../parts/format-text.ts'
+import { Heading, Loaded, ProblemNotice } from '../../parts/panel.tsx'
+import { formatDateTime, formatLocalInput } from '../../parts/format-text.ts'
 import { GroupAtTime } from './group-at-time.tsx'
 
 const ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone
+/** Central's errors have times in UTC, while the user types local ones. */
+const UTC_TIME = /\d{4}-\d\d-\d\dT[\d:.]+Z/g
 
 /**
  * Point-in-time lookup of a group. The URL has the time in UTC, so that a link means the same in every zone and on any
@@ -79,5 +81,9 @@ function LookupResult({ group, time }: { readonly group: string; readonly time: 
   const moment = useResource<MomentView>(`/moment?time=${encodeURIComponent(time)}`, {
     hasOwnPointInTime: true,
   })
+  if (moment.problem !== undefined) {
+    const message = moment.problem.message.replaceAll(UTC_TIME, at => formatDateTime(at))
+    return <ProblemNotice problem={{ message, errors: moment.problem.errors }} />
+  }
   return <Loaded of={moment}>{found => <GroupAtTime name={group} time={time} moment={found} />}</Loaded>
 }

@@ -6,7 +6,7 @@ import { Copyable } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { type Column, LongTable } from '../../parts/table.tsx'
 import { deploymentHref, plural, groupHref } from '../../parts/format-text.ts'
-import { DeploymentStatus, isInProgress } from '../deployments/deployment-status.tsx'
+import { DeploymentStatus } from '../deployments/deployment-status.tsx'
 import { dependenciesHref, Links } from '../deployments/references.tsx'
 import type { PlacedNode } from '../../../core/drawing/statechart-drawing.ts'
 import { offerOf, drawDependencies } from '../../../core/drawing/dependency-picture.ts'
@@ -31,9 +31,7 @@ interface DependencyGraphProps {
  */
 export function DependenciesPage({ path }: { readonly path?: string }) {
   const query = path === undefined ? '' : `?path=${encodeURIComponent(path)}`
-  const graph = useResource<DependenciesView>(`/dependencies${query}`, {
-    isOpen: ({ nodes }) => nodes.some(isInProgress),
-  })
+  const graph = useResource<DependenciesView>(`/dependencies${query}`)
   return (
     <>
       {path === undefined ? (

@@ -10,10 +10,6 @@ export function isInProgress({ state }: State): boolean {
   return DEPLOYMENT_TONES[state] === 'busy'
 }
 
-export function isAnyInProgress({ counts }: DeploymentsView): boolean {
-  return counts.changing + counts.deleting > 0
-}
-
 export function totalOf({ counts }: DeploymentsView): number {
   return Object.values(counts).reduce((sum, count) => sum + count, 0)
 }

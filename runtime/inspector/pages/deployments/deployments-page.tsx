@@ -9,7 +9,7 @@ import { Reason } from '../../parts/status.tsx'
 import { ContinueDeployment } from '../../parts/control-button.tsx'
 import { type Column, Table, useUrlText } from '../../parts/table.tsx'
 import { deploymentHref, namesText, offerHref } from '../../parts/format-text.ts'
-import { DeploymentStatus, isAnyInProgress, nextStepText, totalOf } from './deployment-status.tsx'
+import { DeploymentStatus, nextStepText, totalOf } from './deployment-status.tsx'
 import { KeywordFilter, Select } from '../../parts/inputs.tsx'
 
 /** Maps URL parameters to API parameters. */
@@ -65,7 +65,7 @@ export function DeploymentsPage() {
     const value = query.get(own)?.trim()
     if (value) apiQuery.set(name, own === 'below' && !value.startsWith('/') ? `/${value}` : value)
   }
-  const deployments = useResource<DeploymentsView>(`/deployments?${apiQuery}`, { isOpen: isAnyInProgress })
+  const deployments = useResource<DeploymentsView>(`/deployments?${apiQuery}`)
   // Keep the previous rows until the new ones load, to avoid layout shift.
   const last = useRef(deployments)
   if (deployments.data !== undefined || deployments.problem !== undefined) last.current = deployments

@@ -57,10 +57,7 @@ function hasCard({ statuses = [] }: GroupView, status: GroupStatus): boolean {
 
 function Environments({ group, status }: { readonly group: GroupView; readonly status: GroupStatus }) {
   const { subject, job: id, reason } = status
-  const isOpen = subject === 'rollout' || subject === 'pending'
-  const { data: job } = useResource<JobView>(id && `/jobs/${encodeURIComponent(id)}`, {
-    isOpen: () => isOpen,
-  })
+  const { data: job } = useResource<JobView>(id && `/jobs/${encodeURIComponent(id)}`)
   const own = job?.groups.find(one => one.group === group.name)
   // A rollback that a user started carries the job of an earlier change.
   if (subject === 'rollout') return <RolloutCard job={own?.progress?.nodes && job} group={group} />

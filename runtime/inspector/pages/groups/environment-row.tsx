@@ -5,7 +5,8 @@ import { basisText, hasHarmedRequests } from '../../../core/contract/evidence-ba
 import type { GroupPhase } from '../../../core/contract/group-status.ts'
 import { type NodeRolloutStatus, nodeStatusOf } from '../../../core/contract/node-status.ts'
 import type { RolloutEvidence } from '../../../core/contract/rollout-evidence.ts'
-import type { GroupNodeView, GroupOutcome, RolloutView } from '../../../core/contract/views.ts'
+import type { GroupNodeView, GroupOutcome, GroupView, RolloutView } from '../../../core/contract/views.ts'
+import { countedNodes } from '../../../core/kinds/group/revision-progress.ts'
 import { useList } from '../../app/list.ts'
 import { capitalize, formatRemaining, groupHref, namesText, plural } from '../../parts/format-text.ts'
 import { GroupLink } from '../../parts/links.tsx'
@@ -32,17 +33,20 @@ interface EnvironmentRowProps {
   readonly of: GroupOutcome
   /** The group's rollout, while it delivers or rolls back this change. */
   readonly rollout: RolloutView | undefined
+  /** The group's counts, while this change is its committed revision. */
+  readonly counts: GroupView['counts'] | undefined
   readonly children: ComponentChildren
 }
 
 /** One group of a rollout card: its phase, its evidence, one sentence, its waves and its requests. */
-export function EnvironmentRow({ of, rollout, children }: EnvironmentRowProps) {
+export function EnvironmentRow({ of, rollout, counts, children }: EnvironmentRowProps) {
   const { group, outcome, progress, untested } = of
   const phase = progress?.phase ?? outcome
   const open = phase === 'rolling-back' ? undefined : rollout
   const evidence = open?.evidence ?? of.evidence
   const tone = evidence === undefined ? 'quiet' : toneOf(evidence.result)
   const activity = phase === 'rolling' && open && isBaking(open.phase) ? 'Baking on' : ACTIVITIES[phase]
+  const delivered = outcome === 'committed' ? deliveredNodes(of, counts) : undefined
   const worst = evidence?.requests?.worst
   // A row has one set of numbers. The table has no refusals or durations, so their finding replaces it.
   const finding = worst === undefined ? findingOf(of, open, evidence) : undefined
@@ -60,12 +64,12 @@ export function EnvironmentRow({ of, rollout, children }: EnvironmentRowProps) {
               <Status is={evidence.result} />
               <span>
                 <strong>
-                  {activity ?? 'Reached'} {reachText(evidence.nodes)}.
+                  {activity ?? 'Reached'} {reachText(delivered ?? evidence.nodes)}.
                 </strong>{' '}
                 {basisText(evidence.basis)}.
               </span>
             </p>
-            <WaveBar nodes={evidence.nodes} sizes={open?.waveSizes} />
+            <WaveBar nodes={delivered ?? evidence.nodes} sizes={open?.waveSizes} />
           </>
         )}
         {worst !== undefined && (
@@ -95,6 +99,17 @@ export function EnvironmentRow({ of, rollout, children }: EnvironmentRowProps) {
       {evidence?.requests !== undefined && finding === undefined && <RequestTable of={evidence.requests} />}
     </div>
   )
+}
+
+/** A change commits without its unreachable nodes, so the row counts those that have it now. */
+function deliveredNodes(
+  { delivery }: GroupOutcome,
+  counts: GroupView['counts'] | undefined,
+): RolloutEvidence['nodes'] | undefined {
+  if (delivery !== undefined) return { reached: delivery.withValues, total: delivery.nodes }
+  return counts && counts.has < countedNodes(counts)
+    ? { reached: counts.has, total: countedNodes(counts) }
+    : undefined
 }
 
 function reachText({ reached, total }: RolloutEvidence['nodes']): string {

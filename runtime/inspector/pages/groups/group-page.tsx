@@ -1,4 +1,4 @@
-import { harmsAppliedNodes, hasHarmedRequests } from '../../../core/contract/evidence-basis.ts'
+import { hasHarmedRequests } from '../../../core/contract/evidence-basis.ts'
 import { laggingText } from '../../../core/contract/node-delivery.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
@@ -14,7 +14,7 @@ import { NodeMap } from '../nodes/node-map.tsx'
 import { NodeButton, NodeDetailsPanel } from '../nodes/node-details-panel.tsx'
 import { STATUS_STYLES, NodeStatusTag } from '../nodes/node-statuses.tsx'
 import { RolloutTimeline } from './rollout-timeline.tsx'
-import { isRolling } from './is-open.ts'
+import { isRolling } from './is-rolling.ts'
 import { Revisions } from './revisions.tsx'
 import { GroupPhases } from './group-phases.tsx'
 import { CurrentRollout } from './current-rollout.tsx'
@@ -26,8 +26,7 @@ import { FailsLink, GroupProtection } from './group-protection.tsx'
 
 export function GroupPage({ name }: { readonly name: string }) {
   const path = groupHref(name)
-  // Findings change without an event, as when a process stops or starts to count.
-  const group = useResource<GroupView>(path, { changesContinuously: isRolling, isOpen: () => true })
+  const group = useResource<GroupView>(path, { changesContinuously: isRolling })
   return (
     <>
       <Heading
@@ -111,19 +110,13 @@ function GroupNodes({ path, group }: { readonly path: string; readonly group: Gr
   const changesContinuously = isRolling(group) && group.rollout?.needsPerson !== true
   const nodes = useAll<GroupNodeView>(`${path}/nodes?awaited=true`, {
     changesContinuously: () => changesContinuously,
-    // A process exit or restart produces no event.
-    isOpen: () => true,
   })
   const emptyText = hasHarmedRequests(group.rollout?.evidence)
     ? 'The processes have applied the change, but their requests are worse with it.'
     : 'No nodes are in progress or have problems.'
   return (
     <Panel title="Nodes" aside={<StepLink href={`/begin/machine?group=${group.name}`}>Add a node</StepLink>}>
-      <NodeMap
-        group={group.name}
-        isRolling={changesContinuously}
-        isHarmed={harmsAppliedNodes(group.rollout?.evidence)}
-      />
+      <NodeMap group={group.name} isRolling={changesContinuously} />
       <Loaded of={nodes}>
         {({ items, next }) => (
           <LongTable

@@ -6,7 +6,7 @@ import { useRoute } from '../../app/route.ts'
 import { Heading } from '../../parts/panel.tsx'
 import { Age } from '../../parts/time.tsx'
 import { AT_RISK_HREF, GroupsAtRiskPage } from './groups-at-risk.tsx'
-import { isOpen, isRolling } from './is-open.ts'
+import { isRolling } from './is-rolling.ts'
 import { GroupPhases } from './group-phases.tsx'
 import { StepLink, GroupLink } from '../../parts/links.tsx'
 import { ListTable } from '../../parts/table.tsx'
@@ -19,7 +19,6 @@ export function GroupsPage() {
 function AllGroups() {
   const groups = useAll<GroupView>('/groups', {
     changesContinuously: ({ items }) => items.some(isRolling),
-    isOpen: ({ items }) => items.some(isOpen),
   })
   return (
     <>

@@ -13,14 +13,22 @@ interface RevisionChangesProps {
   readonly keysMax?: number
 }
 
-/**
- * Diffs a revision against the previous committed revision. A rollback is diffed against the revision that it reverts.
- */
+/** Returns the previous committed revision. For a rollback or an undo, it is the revision that it reverts. */
+function baseOf(revisions: readonly RevisionView[], revision: number): RevisionView | undefined {
+  const own = revisions.find(one => one.revision === revision)
+  const earlier = revisions.filter(one => one.revision < revision)
+  if (own?.kind === 'restore') return earlier[0]
+  const stopped = earlier.find(({ cause }) => cause?.code === 'superseded' && cause.job === own?.job)
+  return (
+    (own?.kind === 'rollback' ? stopped : undefined) ?? earlier.find(({ outcome }) => outcome === 'committed')
+  )
+}
+
+/** Shows what a revision changed. */
 export function RevisionChanges({ group, revision, keysMax = Infinity }: RevisionChangesProps) {
   const path = groupHref(group)
   const items = useList<RevisionView>(`${path}/revisions`).data?.items
-  const isRollback = items?.some(one => one.revision === revision && one.kind === 'restore') === true
-  const before = items?.find(one => one.revision < revision && (isRollback || one.outcome === 'committed'))
+  const before = items && baseOf(items, revision)
   // Without one, this is the first revision or the previous one has expired. Central then reports that.
   const from = before?.revision ?? revision - 1
   const diff = useResource<DiffView>(items && `${path}/diff?from=${from}&to=${revision}`)

@@ -61,16 +61,23 @@ interface RowProps extends Pick<RolloutCardProps, 'actionsOf'> {
   readonly known: GroupView | undefined
 }
 
-/** The group's own view adds its waves, and the actions that the user may take. */
+/** The group's own view adds its waves, its counts, and the actions that the user may take. */
 function Row({ of, known, actionsOf }: RowProps) {
   const isRolling = of.progress?.nodes !== undefined
-  const isNeeded = known === undefined && (isRolling || (of.progress && actionsOf) !== undefined)
+  const isNeeded =
+    known === undefined &&
+    (isRolling || of.outcome === 'committed' || (of.progress && actionsOf) !== undefined)
   const { data } = useResource<GroupView>(isNeeded ? groupHref(of.group) : undefined, {
     changesContinuously: ({ rollout }) => rollout !== undefined,
   })
   const group = known ?? (isNeeded ? data : undefined)
+  const isCurrent = group?.candidate === undefined && group?.committed?.revision === of.revision
   return (
-    <EnvironmentRow of={of} rollout={isRolling ? group?.rollout : undefined}>
+    <EnvironmentRow
+      of={of}
+      counts={isCurrent ? group?.counts : undefined}
+      rollout={isRolling ? group?.rollout : undefined}
+    >
       {group && of.progress && actionsOf?.(group)}
     </EnvironmentRow>
   )

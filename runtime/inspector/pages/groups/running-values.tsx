@@ -2,6 +2,7 @@ import { isPath } from '../../../../actors/domain/names.ts'
 import { runningText } from '../../../core/contract/value-text.ts'
 import type { ExplainedValue, GroupNodeView, Page, ValuesView } from '../../../core/contract/views.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
+import { flagIn, hasTargeting } from '../../../core/manifest/flags/flag.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { byName, groupHref, keyHref, namesText, pathHref, valueText } from '../../parts/format-text.ts'
@@ -65,8 +66,6 @@ export function RunningValues(props: ValuesProps & { readonly node: string | und
   const query = node === undefined ? '' : `?node=${encodeURIComponent(node)}`
   const values = useResource<ValuesView>(pathAt(`${groupHref(group)}/values${query}`), {
     hasOwnPointInTime: props.pathAt !== undefined,
-    // A node activates a revision without an event.
-    isOpen: () => node !== undefined,
   })
   return (
     <Loaded of={values}>
@@ -101,14 +100,35 @@ export function RunningValues(props: ValuesProps & { readonly node: string | und
   )
 }
 
+interface ValueCellProps {
+  readonly name: string
+  readonly value: unknown
+  readonly lengthMax: number
+}
+
+/** The summary of a targeted flag does not say who gets which variant, so it opens to the rules. */
+function ValueCell({ name, value, lengthMax }: ValueCellProps) {
+  const flag = flagIn(value)
+  const summary = flagSummary(value)
+  if (flag === undefined || !hasTargeting(flag))
+    return <Value name={name} value={summary ?? value} lengthMax={lengthMax} />
+  const { targeting, defaultVariant } = flag
+  return (
+    <details>
+      <summary>
+        <code class="value">{summary}</code>
+      </summary>
+      <Value name={name} value={{ targeting, defaultVariant }} lengthMax={Infinity} />
+    </details>
+  )
+}
+
 function columnsOf(pathAt: PathAt, lengthMax = 200): readonly Column<ExplainedValue>[] {
   return [
     { title: 'Key', cell: ({ key }) => <code>{key}</code> },
     {
       title: 'Value',
-      cell: ({ key, value }) => (
-        <Value name={key} value={flagSummary(value) ?? value} lengthMax={lengthMax} />
-      ),
+      cell: ({ key, value }) => <ValueCell name={key} value={value} lengthMax={lengthMax} />,
     },
     {
       title: 'ConfigSet',

@@ -15,9 +15,6 @@ export function useRolloutTimeline(
     read: readWhole,
     changesContinuously: ({ endedAt, unknown, phases }) =>
       endedAt === undefined && unknown === undefined && phases.at(-1)?.waitsFor !== 'person',
-    // Slow nodes continue after the rollout finishes, without events.
-    isOpen: ({ waves, endedAt }) =>
-      endedAt === undefined || waves.some(({ nodes, counts }) => (counts.at(-1)?.nodes.applied ?? 0) < nodes),
   })
 }
 

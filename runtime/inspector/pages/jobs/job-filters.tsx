@@ -1,8 +1,10 @@
 import { useState } from 'preact/hooks'
+import { isPath } from '../../../../actors/domain/names.ts'
 import { useAll } from '../../app/list.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
+import { keyHref } from '../../parts/format-text.ts'
 import { Options, Select } from '../../parts/inputs.tsx'
-import type { GroupView, JobView } from '../../../core/contract/views.ts'
+import type { GroupView, HistoryView, JobView } from '../../../core/contract/views.ts'
 
 const PERIODS: ReadonlyMap<string, string> = new Map([
   ['', 'any time'],
@@ -48,6 +50,28 @@ export function useSimilarGroups(isUnmatched: boolean) {
         </a>,
       ])}
       {names.length > SIMILAR_MAX && ` and ${names.length - SIMILAR_MAX} more`}
+    </p>
+  )
+  return { note, jobs: { ...all, data: all.data && { ...all.data, items } } }
+}
+
+/**
+ * Treats a path filter without jobs as a key's path, so `/shop/host` finds the jobs that changed `host` in `/shop`.
+ * @param isUnmatched whether the filter has no jobs, or is not a ConfigSet's path
+ */
+export function useJobsOfKey(isUnmatched: boolean) {
+  const query = new URLSearchParams(useJobQuery())
+  const [, path = '', key = ''] = /^(.+)\/([^/]+)$/.exec(query.get('path') ?? '') ?? []
+  const history = isUnmatched && isPath(path) ? `/history${path}?key=${encodeURIComponent(key)}` : undefined
+  const ids = new Set(useAll<HistoryView>(history).data?.items.map(({ job }) => job))
+  query.set('path', path)
+  query.delete('cursor')
+  const all = useAll<JobView>(ids.size > 0 ? `/jobs?${query}` : undefined)
+  if (ids.size === 0) return undefined
+  const items = all.data?.items.filter(({ id }) => ids.has(id)) ?? []
+  const note = (
+    <p class="note">
+      These jobs changed the key <a href={keyHref(path, key)}>{key}</a> of {path}.
     </p>
   )
   return { note, jobs: { ...all, data: all.data && { ...all.data, items } } }

@@ -29,7 +29,7 @@ import { UndoJob } from './undo-job.tsx'
 import { GroupLink } from '../../parts/links.tsx'
 import { Authors, RequestLink } from './authors.tsx'
 import { SetDiffs } from './job-diff.tsx'
-import { JobFilters, useJobQuery, useSimilarGroups } from './job-filters.tsx'
+import { JobFilters, useJobQuery, useJobsOfKey, useSimilarGroups } from './job-filters.tsx'
 import { statusOf } from '../../../core/contract/group-status.ts'
 
 /** The end of a job ID is random, so it is enough to recognize the job. */
@@ -47,7 +47,10 @@ export function JobsPage() {
   // The table filters by text and state in the browser, so it then needs every job.
   const isSearched = !isFiltered && ['find', 'state'].some(name => route.query.has(name))
   const all = useAll<JobView>(isSearched ? '/jobs' : undefined)
-  const similar = useSimilarGroups(page.data?.items.length === 0)
+  const isUnmatched = page.data?.items.length === 0
+  const ofGroups = useSimilarGroups(isUnmatched)
+  const ofKey = useJobsOfKey(isUnmatched || page.problem?.code === 'KONOR_ENGINE_INVALID')
+  const similar = ofGroups ?? ofKey
   const jobs = (all.data ?? all.problem) === undefined ? page : all
   const older = isSearched ? undefined : page.data?.next
   return (
@@ -138,7 +141,6 @@ export function JobPage({ id }: { readonly id: string }) {
   const path = `/jobs/${encodeURIComponent(id)}`
   const job = useResource<JobView>(path, {
     changesContinuously: ({ state }) => !ENDED.has(state),
-    isOpen: ({ groups }) => groups.some(({ delivery }) => delivery !== undefined),
   })
   return (
     <>

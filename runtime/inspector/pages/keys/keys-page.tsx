@@ -157,7 +157,10 @@ function Keys({ denied }: { readonly denied: string | undefined }) {
             { title: 'Access', cell: accessText },
             { title: 'Teams', cell: ({ teams }) => namesText(teams) || 'none' },
             { title: 'Created by', cell: ({ by }) => by },
-            { title: 'Expires', cell: ({ expiresAt }) => <Age at={expiresAt} /> },
+            {
+              title: 'Expires',
+              cell: ({ state, expiresAt }) => state !== 'revoked' && <Age at={expiresAt} />,
+            },
             { title: 'Action', cell: one => one.state === 'active' && <Revoke one={one} denied={denied} /> },
           ]}
         />

@@ -10,7 +10,7 @@ import { Time } from '../../parts/time.tsx'
 import { clockTime, plural, nodeHref, groupHref } from '../../parts/format-text.ts'
 import { useRolloutTimeline } from '../groups/use-rollout-timeline.ts'
 import { RevisionChanges } from '../groups/revision-changes.tsx'
-import { STATUS_STYLES, NodeStatusTag } from './node-statuses.tsx'
+import { STATUS_STYLES, NodeStatus, NodeStatusTag } from './node-statuses.tsx'
 
 /** Maximum number of groups shown per node. The node's page shows all. */
 const GROUPS_MAX = 3
@@ -60,7 +60,7 @@ interface NodeDetailsProps {
 
 function NodeDetails({ name, group, revision }: NodeDetailsProps) {
   const path = nodeHref(name)
-  const node = useResource<NodeView>(path, { isOpen: () => true })
+  const node = useResource<NodeView>(path)
   const heading = useRef<HTMLHeadingElement>(null)
   const opener = useRef(document.activeElement as HTMLElement | null)
   useLayoutEffect(() => heading.current?.focus({ preventScroll: true }), [])
@@ -78,7 +78,7 @@ function NodeDetails({ name, group, revision }: NodeDetailsProps) {
         <h2 ref={heading} tabIndex={-1}>
           <a href={path}>{name}</a>
         </h2>
-        {node.data !== undefined && <Status is={node.data.liveness} />}
+        {node.data !== undefined && <NodeStatus of={node.data} />}
         <button type="button" onClick={close}>
           Close
         </button>

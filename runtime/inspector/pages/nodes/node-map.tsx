@@ -17,22 +17,18 @@ interface NodeMapProps {
   /** Omit it to show all nodes. */
   readonly group?: string
   readonly isRolling?: boolean
-  /** The revision harms the nodes that applied it. */
-  readonly isHarmed?: boolean
 }
 
 /**
  * Draws every node as a cell, grouped by a label or version. The counts and names below each part are the text
  * equivalent.
  */
-export function NodeMap({ group, isRolling = false, isHarmed = false }: NodeMapProps) {
+export function NodeMap({ group, isRolling = false }: NodeMapProps) {
   const route = useRoute()
   const by = route.query.get('by')
   const query = new URLSearchParams({ ...(group && { group }), ...(by && { by }) }).toString()
   const map = useResource<NodeMapView>(query === '' ? '/node-map' : `/node-map?${query}`, {
     changesContinuously: ({ counts }) => isRolling || (counts.offered ?? 0) + (counts.stored ?? 0) > 0,
-    // A process exit or restart produces no event.
-    isOpen: () => true,
   })
   // Keep the previous map while the next one loads, so that the selector keeps its position and focus.
   const [shown, setShown] = useState<NodeMapView>()
@@ -41,15 +37,10 @@ export function NodeMap({ group, isRolling = false, isHarmed = false }: NodeMapP
     <Loaded of={{ ...map, data: map.data ?? shown }}>
       {({ by: chosen, choices, counts, parts, revision, leftOut }) =>
         parts.length > 0 && (
-          <div data-harmed={isHarmed || undefined}>
+          <div>
             <p class="fields">
               <QuerySelect label="Group by" name="by" value={by ?? chosen} choices={choices} />
-              {revision !== undefined && (
-                <span class="quiet">
-                  Status of revision {revision}
-                  {isHarmed && ', which harms the nodes that applied it'}
-                </span>
-              )}
+              {revision !== undefined && <span class="quiet">Status of revision {revision}</span>}
               {parts.length > 1 && <Counts of={counts} />}
             </p>
             <div class="map-parts">
@@ -77,18 +68,14 @@ function Part({
   readonly all: number
 }) {
   const [opened, setOpened] = useState<NodeRolloutStatus>()
-  const cells = useMemo(() => {
-    const harmedNodes = new Set(harmed)
-    return statuses.flatMap(({ is, nodes }) =>
-      nodes.map(node => ({ node, is, isHarmed: harmedNodes.has(node) })),
-    )
-  }, [statuses, harmed])
+  const cells = useMemo(
+    () => statuses.flatMap(({ is, nodes }) => nodes.map(node => ({ node, is }))),
+    [statuses],
+  )
   const listed = cells.filter(({ is }) => (opened === undefined ? isUnhealthyStatus(is) : is === opened))
   const named = listed.slice(0, opened === undefined ? NAMED_MAX : LISTED_MAX)
-  const isHarmed =
-    harmed !== undefined && cells.every(cell => cell.isHarmed || STATUS_STYLES[cell.is].colorClass !== 'done')
   return (
-    <div class="map-part" role="group" aria-label={title} data-harmed={isHarmed || undefined}>
+    <div class="map-part" role="group" aria-label={title}>
       <p class="title">
         <strong>{title}</strong> <span class="quiet">{plural(cells.length, 'node')}</span>
       </p>
@@ -128,7 +115,6 @@ function Part({
 interface Cell {
   readonly node: string
   readonly is: NodeRolloutStatus
-  readonly isHarmed: boolean
 }
 
 /**
@@ -143,9 +129,8 @@ function Cells({ cells, sizePx }: { readonly cells: readonly Cell[]; readonly si
   const cornerOf = (at: number): string => `M${(at % columns) * 10} ${Math.floor(at / columns) * 10}`
   const paths = useMemo(() => {
     const outlines = new Map<string, string>()
-    for (const [at, { is, isHarmed }] of (width === 0 ? [] : cells).entries()) {
-      const { shape, colorClass } = STATUS_STYLES[is]
-      const color = isHarmed ? 'ill' : colorClass
+    for (const [at, { is }] of (width === 0 ? [] : cells).entries()) {
+      const { shape, colorClass: color } = STATUS_STYLES[is]
       outlines.set(color, `${outlines.get(color) ?? ''}${cornerOf(at)}${OUTLINES[shape]}`)
     }
     return [...outlines].map(([color, d]) => <path key={color} class={`paint-${color}`} d={d} />)

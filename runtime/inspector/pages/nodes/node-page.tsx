@@ -2,6 +2,7 @@ import { LINK_FAULT_TEXTS } from '../../../core/contract/node-status.ts'
 import { labelsText } from '../../../../actors/domain/node-labels.ts'
 import type { NodeHealthView } from '../../../core/contract/analytics-views.ts'
 import type { NodeView } from '../../../core/contract/views.ts'
+import { isUnhealthy } from '../../../core/kinds/group/revision-progress.ts'
 import { send } from '../../data/api.ts'
 import { usePermissionBlocker } from '../../data/session.ts'
 import { useResource } from '../../data/resource.ts'
@@ -12,7 +13,7 @@ import { Table } from '../../parts/table.tsx'
 import { Age, Time } from '../../parts/time.tsx'
 import { addressHref, plural, nodeHref } from '../../parts/format-text.ts'
 import { HealthPlots } from './health-plots.tsx'
-import { isInTransition } from './in-transition.ts'
+import { NodeStatus, NodeStatusTag } from './node-statuses.tsx'
 import { GroupLink } from '../../parts/links.tsx'
 import { useRoute } from '../../app/route.ts'
 import { QuerySelect } from '../../parts/inputs.tsx'
@@ -20,17 +21,17 @@ import { RunningValues } from '../groups/running-values.tsx'
 
 export function NodePage({ name }: { readonly name: string }) {
   const path = nodeHref(name)
-  const node = useResource<NodeView>(path, { isOpen: isInTransition })
+  const node = useResource<NodeView>(path)
   return (
     <>
       <Heading title={name} kind="node" aside={<a href={addressHref(`node/${name}`)}>State and history</a>}>
-        {node.data !== undefined && <Status is={node.data.liveness} />}
+        {node.data !== undefined && <NodeStatus of={node.data} />}
       </Heading>
       <Loaded of={node}>
         {found => (
           <>
             <p>
-              <Status is={found.liveness === 'alive' ? found.lifecycle : found.liveness} /> since{' '}
+              The agent is {found.liveness === 'alive' ? found.lifecycle : found.liveness} since{' '}
               <Time at={found.since} />.{' '}
               {Object.entries({ ...found.labels, ...found.platform })
                 .filter(([, value]) => value !== 'unknown')
@@ -64,7 +65,12 @@ export function NodePage({ name }: { readonly name: string }) {
                   { title: 'Staged revision', cell: ({ staged }) => staged ?? 'none', isNumber: true },
                   {
                     title: 'State',
-                    cell: ({ stale }) => (stale ? <Status is="stale" /> : 'up to date'),
+                    cell: ({ status, stale }) => (
+                      <span class="standings">
+                        {status && <NodeStatusTag is={status} />}
+                        {stale && <Status is="stale" />}
+                      </span>
+                    ),
                   },
                 ]}
               />
@@ -98,7 +104,8 @@ function NodeValues({ node: { name, groups } }: { readonly node: NodeView }) {
 }
 
 /** Lists the processes that read configuration on this node, with their revision and last message. */
-function Programs({ node: { processes } }: { readonly node: NodeView }) {
+function Programs({ node: { processes, liveness } }: { readonly node: NodeView }) {
+  const isReporting = liveness === 'alive' || liveness === 'suspect'
   return (
     <Panel title="Processes">
       <Table
@@ -110,8 +117,8 @@ function Programs({ node: { processes } }: { readonly node: NodeView }) {
           { title: 'Process', cell: ({ process }) => process },
           {
             title: 'State',
-            cell: ({ state, unhealthy }) => (
-              <Status is={unhealthy && state === 'running' ? 'unhealthy' : state} />
+            cell: one => (
+              <Status is={isReporting ? (isUnhealthy(one) ? 'unhealthy' : one.state) : 'unknown'} />
             ),
           },
           { title: 'Group', cell: ({ group }) => <GroupLink name={group} /> },
@@ -178,16 +185,19 @@ function NodeActions({
   )
 }
 
+/** The agent's measurements. They can add a problem, but only the node's status says that it is well. */
 function Health({ path }: { readonly path: string }) {
-  const health = useResource<NodeHealthView>(`${path}/health?resolution=10s`, { isOpen: () => true })
+  const health = useResource<NodeHealthView>(`${path}/health?resolution=10s`)
   return (
     <Panel title="Health">
       <Loaded of={health}>
         {found => (
           <>
-            <p>
-              <Status is={found.state} /> {found.reasons.join('; ')}
-            </p>
+            {found.reasons.length > 0 && (
+              <p>
+                <Status is={found.state} /> {found.reasons.join('; ')}
+              </p>
+            )}
             <HealthPlots buckets={found.history.buckets} />
           </>
         )}

@@ -1,7 +1,12 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { NodeStatusCounts } from '../../../core/contract/timeline-views.ts'
-import { type NodeRolloutStatus, NODE_ROLLOUT_STATUSES } from '../../../core/contract/node-status.ts'
+import {
+  type NodeRolloutStatus,
+  NODE_ROLLOUT_STATUSES,
+  overallStatus,
+} from '../../../core/contract/node-status.ts'
 import { displayName } from '../../../core/contract/display-name.ts'
+import type { NodeView } from '../../../core/contract/views.ts'
 import '../../styles/rollout.css'
 
 type MarkShape = 'diamond' | 'triangle' | 'frame' | 'half' | 'square' | 'circle' | 'dot'
@@ -34,6 +39,8 @@ export const STATUS_STYLES: Readonly<Record<NodeRolloutStatus, StatusStyle>> = {
     'ill',
     'a process or the agent rejected the revision',
   ),
+  harmed: statusStyle('harmed', 'diamond', 'ill', 'the node has applied a change that harms it'),
+  unhealthy: statusStyle('process unhealthy', 'triangle', 'ill', 'a process fails its health check'),
   gone: statusStyle(`process ${displayName('gone')}`, 'diamond', 'ill', 'an expected process is not running'),
   offline: statusStyle('offline', 'triangle', 'ill', 'the node is unreachable'),
   stale: statusStyle('process stale', 'triangle', 'doubt', 'a process is not receiving changes'),
@@ -96,6 +103,17 @@ export function NodeStatusTag({ is, count }: { readonly is: NodeRolloutStatus; r
       <StatusMark is={is} />
       {count === undefined ? '' : `${count.toLocaleString()} `}
       {STATUS_STYLES[is].label}
+    </span>
+  )
+}
+
+/** A node's status across its groups. A drained or absent node can also be offline. */
+export function NodeStatus({ of }: { readonly of: NodeView }) {
+  const is = overallStatus(of)
+  return (
+    <span class="standings">
+      <NodeStatusTag is={is} />
+      {of.liveness !== 'alive' && of.liveness !== is && <NodeStatusTag is={of.liveness} />}
     </span>
   )
 }

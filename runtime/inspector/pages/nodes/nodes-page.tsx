@@ -1,20 +1,20 @@
 import { useMemo } from 'preact/hooks'
+import { isUnhealthyStatus, overallStatus } from '../../../core/contract/node-status.ts'
 import type { NodeView } from '../../../core/contract/views.ts'
 import { describeUnhealthyProcess } from '../../../core/kinds/group/revision-progress.ts'
 import { useAll } from '../../app/list.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
-import { Status } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
 import { namesText, nodeHref } from '../../parts/format-text.ts'
-import { isInTransition } from './in-transition.ts'
+import { NodeStatus } from './node-statuses.tsx'
 import { NodeMap } from './node-map.tsx'
 import { NodeDetailsPanel } from './node-details-panel.tsx'
 import { StepLink } from '../../parts/links.tsx'
 
 /** Shows all nodes as a map, grouped by any label, and as a table with failing nodes first. */
 export function NodesPage() {
-  const nodes = useAll<NodeView>('/nodes', { isOpen: ({ items }) => items.some(isInTransition) })
+  const nodes = useAll<NodeView>('/nodes')
   return (
     <>
       <Heading title="Nodes" aside={<StepLink href="/begin/machine">Add a node</StepLink>} />
@@ -45,8 +45,7 @@ function Fleet({ nodes, isAll }: { readonly nodes: readonly NodeView[]; readonly
             </a>
           ),
         },
-        { title: 'Liveness', cell: ({ liveness }) => <Status is={liveness} /> },
-        { title: 'Lifecycle', cell: ({ lifecycle }) => <Status is={lifecycle} /> },
+        { title: 'Status', cell: node => <NodeStatus of={node} /> },
         {
           title: 'Problem',
           cell: ({ processes }) => <span class="bad">{describeUnhealthyProcess(processes)}</span>,
@@ -63,8 +62,10 @@ function versionText({ version = '', versionSkew }: NodeView): string {
   return versionSkew === undefined ? version : `${version} (${versionSkew})`
 }
 
-function isHealthy({ liveness, lifecycle, groups, processes }: NodeView): boolean {
+function isHealthy(node: NodeView): boolean {
+  const { liveness, lifecycle, groups, processes } = node
   return (
+    !isUnhealthyStatus(overallStatus(node)) &&
     liveness === 'alive' &&
     lifecycle === 'operating' &&
     !groups.some(({ stale }) => stale) &&
@@ -72,13 +73,15 @@ function isHealthy({ liveness, lifecycle, groups, processes }: NodeView): boolea
   )
 }
 
-function statesOf({ liveness, lifecycle, groups, processes }: NodeView): readonly string[] {
-  return [
-    liveness,
-    ...(lifecycle === 'operating' || lifecycle === liveness ? [] : [lifecycle]),
+function statesOf(node: NodeView): readonly string[] {
+  const { liveness, lifecycle, groups } = node
+  const states = [
+    overallStatus(node),
+    ...(liveness === 'alive' ? [] : [liveness]),
+    ...(lifecycle === 'operating' ? [] : [lifecycle]),
     ...(groups.some(({ stale }) => stale) ? ['stale'] : []),
-    ...(processes.some(({ state }) => state === 'refused') ? ['refused'] : []),
   ]
+  return [...new Set(states)]
 }
 
 function searchTextOf(node: NodeView): string {

@@ -17,7 +17,7 @@ import { SetDiffs } from '../jobs/job-diff.tsx'
  * needs a decision, its buttons are in the list above. A job that is hidden from the user shows only the group.
  */
 export function JobCard({ of: { id, group, status } }: { readonly of: JobProgress }) {
-  const { data: job } = useResource<JobView>(`/jobs/${id}?diff=true`, { isOpen: () => true })
+  const { data: job } = useResource<JobView>(`/jobs/${id}?diff=true`)
   const actions = status.needsPerson ? [] : status.actions.filter(action => REVERSALS.includes(action))
   return (
     <article class="card job-card">

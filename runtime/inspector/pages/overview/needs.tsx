@@ -1,5 +1,7 @@
 import type { CaseView, NeedsView, NeedView } from '../../../core/contract/overview-views.ts'
 import { NEED_TONES, type NeedKind } from '../../../core/contract/need-kinds.ts'
+import { isUnreachable } from '../../data/live.ts'
+import { useStore } from '../../data/store.ts'
 import { Reason, Shape } from '../../parts/status.tsx'
 import { Changed, ControlButton } from '../../parts/control-button.tsx'
 import { Time } from '../../parts/time.tsx'
@@ -117,11 +119,13 @@ interface NeedListProps {
 /** Lists the items that need attention, each with its reason, link and button. */
 export function NeedList({ needs: { items, unseen }, isSafe }: NeedListProps) {
   const title = items.length === 1 ? '1 item needs attention' : `${items.length} items need attention`
+  const isOld = useStore(isUnreachable)
+  const emptyTitle = isOld ? 'The current state is unknown' : 'Nothing needs attention'
   return (
     <section class="needs" aria-label="Needs attention">
       <h2 aria-live="polite">
-        {items.length === 0 && <Shape tone={isSafe ? 'good' : 'quiet'} />}
-        {items.length === 0 ? 'Nothing needs attention' : title}
+        {items.length === 0 && <Shape tone={isSafe && !isOld ? 'good' : 'quiet'} />}
+        {items.length === 0 ? emptyTitle : title}
       </h2>
       {items.length > 0 && (
         <ul>

@@ -1,5 +1,8 @@
 import type { OverviewView } from '../../../core/contract/overview-views.ts'
 import type { JobView } from '../../../core/contract/views.ts'
+import { displayName } from '../../../core/contract/display-name.ts'
+import { NODE_ROLLOUT_STATUSES } from '../../../core/contract/node-status.ts'
+import type { NodeMapView } from '../../../core/contract/timeline-views.ts'
 import { useList } from '../../app/list.ts'
 import { useNeeds } from '../../data/needs.ts'
 import { useResource } from '../../data/resource.ts'
@@ -16,14 +19,13 @@ import { NodeLink } from '../../parts/links.tsx'
 import { Authors } from '../jobs/authors.tsx'
 import { JobCard } from './job-card.tsx'
 import { AtRiskLine } from '../groups/groups-at-risk.tsx'
-import { isRolling } from '../groups/is-open.ts'
+import { isRolling } from '../groups/is-rolling.ts'
 
 /** Shows items that need attention, then work in progress, then healthy resources. */
 export function OverviewPage() {
   const needs = useNeeds()
   const overview = useResource<OverviewView>('/overview', {
     changesContinuously: ({ jobs }) => jobs?.items.some(({ group }) => isRolling(group)) === true,
-    isOpen: () => true,
   })
   const mayFreeze = needs.data?.items.every(({ kind }) => kind !== 'frozen') === true
   const isEmpty = overview.data !== undefined && isClusterEmpty(overview.data)
@@ -128,11 +130,14 @@ function HealthySummary({ groups, nodes, deployments }: OverviewView) {
 }
 
 function Fleet({ counts, away: unreachable }: OverviewView['nodes']) {
-  const nonZero = Object.entries(counts).filter(([, count]) => count > 0)
+  const statuses = useResource<NodeMapView>('/node-map?by=nothing').data?.counts ?? {}
+  const nonZero = NODE_ROLLOUT_STATUSES.flatMap(is =>
+    statuses[is] === undefined ? [] : [[is, statuses[is]] as const],
+  )
   const more = counts.offline + counts.suspect - unreachable.length
   return (
     <Panel title="Fleet" weight="minor" aside={<a href="/nodes">All nodes</a>}>
-      {nonZero.length === 0 ? (
+      {sum(counts) === 0 ? (
         <p>
           No nodes have joined yet. <a href="/begin/machine">Add a node</a>
         </p>
@@ -145,8 +150,8 @@ function Fleet({ counts, away: unreachable }: OverviewView['nodes']) {
           </div>
           <p class="fields">
             {nonZero.map(([is, count]) => (
-              <a key={is} href={`/nodes?state=${is}`}>
-                {count.toLocaleString()} {is}
+              <a key={is} href={`/nodes?state=${encodeURIComponent(is)}`}>
+                {count.toLocaleString()} {displayName(is)}
               </a>
             ))}
           </p>

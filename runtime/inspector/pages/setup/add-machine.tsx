@@ -143,7 +143,7 @@ function GroupField({ group, groups }: { readonly group: string; readonly groups
 }
 
 function JoinCommand({ made: { id, token, address, group, machine } }: { readonly made: CreatedToken }) {
-  const tokens = useAll<TokenView>('/tokens', { isOpen: () => true })
+  const tokens = useAll<TokenView>('/tokens')
   const known = tokens.data?.items.find(one => one.id === id)
   const isGood = known === undefined || known.state === 'active'
   return (
@@ -219,12 +219,8 @@ function RevokeToken({ token: { id, expiresAt } }: { readonly token: TokenView }
 
 function Joined({ name, group }: { readonly name: string; readonly group: string | undefined }) {
   const path = nodeHref(name)
-  const activeIn = (node: NodeView | undefined): number | null =>
-    node?.groups.find(one => one.group === group)?.active ?? null
-  const { data } = useResource<NodeView>(path, {
-    isOpen: node => (group === undefined ? node?.lifecycle !== 'operating' : activeIn(node) === null),
-  })
-  const active = activeIn(data)
+  const { data } = useResource<NodeView>(path)
+  const active = data?.groups.find(one => one.group === group)?.active ?? null
   return (
     <li>
       <a href={path}>{name}</a> joined{active !== null && ` and received revision ${active}`}.{' '}

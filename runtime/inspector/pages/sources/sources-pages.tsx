@@ -10,8 +10,6 @@ import { type Column, LongTable, Table, ListTable } from '../../parts/table.tsx'
 import { Age, Time } from '../../parts/time.tsx'
 import { addressHref, commitText, namesText, offerHref, plural } from '../../parts/format-text.ts'
 
-/** A poll that finds no change is not journaled and produces no event. */
-const ALWAYS_POLL = { isOpen: () => true } as const
 const TONES = {
   unknown: 'quiet',
   synced: 'good',
@@ -59,7 +57,7 @@ export function SourcesPage() {
 }
 
 function SourcesList() {
-  const sources = useAll<SourceView>('/sources', ALWAYS_POLL)
+  const sources = useAll<SourceView>('/sources')
   return (
     <ListTable
       of={sources}
@@ -84,7 +82,7 @@ export function SourcePage({ name }: { readonly name: string }) {
 }
 
 function SourceDetails({ name }: { readonly name: string }) {
-  const source = useResource<SourceView>(sourceHref(name), ALWAYS_POLL)
+  const source = useResource<SourceView>(sourceHref(name))
   const [synced, setSynced] = useState<SyncView & { readonly atMs: number }>()
   const sync = async (): Promise<void> =>
     setSynced({

@@ -76,6 +76,8 @@ function candidatesOf({ reads, keys, requests }: SearchInput) {
     ConfigSets: reads.paths('/', page),
     offers: reads.catalog(page),
     policies: reads.policies(page),
+    Sources: reads.documents('source', page),
+    Teams: reads.documents('team', page),
     jobs: reads.jobs({ limit: NEWEST_MAX }),
     requests,
   }
@@ -89,6 +91,8 @@ function candidatesOf({ reads, keys, requests }: SearchInput) {
     configset: lists.ConfigSets.items.map(({ path }) => ({ name: path })),
     offer: lists.offers.items.map(({ name, about }) => ({ name, detail: about })),
     policy: lists.policies.items.map(({ name }) => ({ name })),
+    source: lists.Sources.items.map(({ name = '' }) => ({ name })),
+    team: lists.Teams.items.map(({ name = '' }) => ({ name })),
     person: usersOf(keys, lists.jobs.items),
     request: requests.items.map(({ id, state, title, authors, base }) => ({
       name: id,

@@ -5,6 +5,7 @@ import { ALERTS } from '../../../monitoring/health/alert-kinds.ts'
 import { linkFaults } from '../../../monitoring/health/link-faults.ts'
 import type { LinkMembership } from '../membership/link-membership.ts'
 import { createGroupReads } from '../reads/group-reads.ts'
+import { nodeStatuses } from '../reads/node-statuses.ts'
 import { nodeView } from '../reads/node-view.ts'
 import { LINK_LOST_AFTER_MS, LINK_PROVEN_AFTER_MS } from './link-fault-watch.ts'
 import { settle, type TestAgent, TestHost } from './link-host.test.kit.ts'
@@ -56,7 +57,7 @@ async function lead(core: TestCore) {
     },
     faultOf(node: string) {
       const record = core.leader.view.get(nodeAddress(node))
-      return record && nodeView(core.leader.view, record).linkFault
+      return record && nodeView(core.leader.view, record, nodeStatuses(core.leader.view)).linkFault
     },
     stale: () =>
       reads

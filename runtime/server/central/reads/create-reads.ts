@@ -32,6 +32,7 @@ import { jobRecord, waitForJob } from './job-reads.ts'
 import { readSubmission } from './job-submission.ts'
 import { JobSummaries } from './job-summaries.ts'
 import { createKeyReads, whoAmIView } from './key-reads.ts'
+import { nodeStatuses } from './node-statuses.ts'
 import { nodeView } from './node-view.ts'
 import { pageOf } from './page-of.ts'
 import { PastStates } from './past-states.ts'
@@ -157,9 +158,10 @@ function snapshotOf(
 ): Pick<ResetView, 'groups' | 'nodes'> {
   const groups = view.list('group').filter(record => !isDone(record))
   const nodes = view.list('node').filter(record => !isDone(record))
+  const statusOf = nodeStatuses(view)
   return {
     groups: groups.map(record => groupView(view, record, now)),
-    nodes: nodes.map(record => nodeView(view, record, version)),
+    nodes: nodes.map(record => nodeView(view, record, statusOf, version)),
   }
 }
 

@@ -2,7 +2,7 @@ import type { GroupContext, GroupRevision } from '../../../../actors/group/conte
 import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import { variantsOf } from '../../../../actors/domain/layering.ts'
 import type { FlagsView, FlagUse } from '../../../core/contract/views.ts'
-import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import { pathsOf } from '../../../core/leader/state-queries.ts'
 import { isFlagEntry } from '../../../core/manifest/flags/flag.ts'
 import { flagStatus } from '../../../core/contract/flag-status.ts'
@@ -108,7 +108,18 @@ async function usesIn(
   const changing = next
     .filter(use => !known.has(idOf(use)))
     .map(use => ({ ...use, candidate: true as const }))
-  return [...withoutInherited(current), ...withoutInherited(changing)]
+  const reach = current.length > 0 && reachOf(reading, group, committed?.revision ?? 0)
+  return [...withoutInherited(current).map(use => ({ ...use, ...reach })), ...withoutInherited(changing)]
+}
+
+/** A node keeps serving its flags while it is unreachable or drained. */
+function reachOf({ view }: LayerReading, group: string, revision: number): Pick<FlagUse, 'nodes'> {
+  const served = view
+    .listBelow(`sub/${group}/`)
+    .filter(sub => !isDone(sub) && !isInState(sub, 'absent'))
+    .flatMap(sub => contextOf(sub).active ?? [])
+  const delivered = served.filter(active => active >= revision).length
+  return delivered < served.length ? { nodes: { delivered, total: served.length } } : {}
 }
 
 /** Drops the variants that get a flag from the same layer as the nodes without overrides. */

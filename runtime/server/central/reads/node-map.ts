@@ -1,19 +1,13 @@
 import { nodeAddress, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
 import type { NodeContext } from '../../../../actors/node/statechart.ts'
-import { harmsAppliedNodes } from '../../../core/contract/evidence-basis.ts'
 import type { NodeMapPart, NodeMapQuery, NodeMapView } from '../../../core/contract/timeline-views.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import { type ActorRecord, contextAt, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import {
-  isUnhealthyStatus,
-  type NodeRolloutStatus,
-  nodeStatusOf,
-  urgencyOf,
-} from '../../../core/contract/node-status.ts'
-import { cohortOf, groupRecord, revisionOf, statusFacts } from './group-reads.ts'
+import { isUnhealthyStatus, type NodeRolloutStatus, urgencyOf } from '../../../core/contract/node-status.ts'
+import { groupRecord, revisionOf } from './group-reads.ts'
 import { livenessOf } from './lookup.ts'
-import { evidenceOf } from './rollout-evidence.ts'
+import { nodeStatuses } from './node-statuses.ts'
 
 /** Maximum node names per map. */
 const NAMES_MAX = 50_000
@@ -31,8 +25,6 @@ interface NodeCell {
   readonly node: NodeContext
   readonly group: string | undefined
   readonly is: NodeRolloutStatus
-  /** It has applied a candidate that harms it. */
-  readonly isHarmed?: boolean
 }
 
 /** Implements `StateReads.nodeMap`. Scans the nodes once and returns little more than their names. */
@@ -50,8 +42,7 @@ export function nodeMap(
   const worst = new Map<string, NodeCell>()
   for (const one of inGroups) {
     const before = worst.get(one.node.name) ?? one
-    const worse = urgencyOf(one.is) < urgencyOf(before.is) ? one : before
-    worst.set(one.node.name, one.isHarmed || before.isHarmed ? { ...worse, isHarmed: true } : worse)
+    worst.set(one.node.name, urgencyOf(one.is) < urgencyOf(before.is) ? one : before)
   }
   const ungrouped = (group === undefined ? view.list('node') : [])
     .filter(record => !isDone(record) && !worst.has(contextOf(record).name) && keep(record.address))
@@ -88,22 +79,11 @@ export function nodeMap(
 }
 
 function cellsOfGroup(view: StateView, record: ActorRecord<'group'>): readonly NodeCell[] {
-  const group = contextOf(record)
-  const cohort = cohortOf(view, group)
-  const revision = revisionOf(record)
-  const isHarmful =
-    group.candidate !== null && harmsAppliedNodes(evidenceOf(view, group.name, group.candidate.revision))
-  return view.listBelow(`sub/${group.name}/`).flatMap(sub => {
+  const group = contextOf(record).name
+  const statusOf = nodeStatuses(view)
+  return view.listBelow(`sub/${group}/`).flatMap(sub => {
     const node = contextAt(view, nodeAddress(contextOf(sub).node))
-    if (isDone(sub) || node === undefined) return []
-    const facts = statusFacts(view, sub, cohort)
-    const is = nodeStatusOf(facts, revision)
-    return {
-      node,
-      group: group.name,
-      is: facts.liveness === 'suspect' && !isUnhealthyStatus(is) ? 'suspect' : is,
-      isHarmed: isHarmful && is === 'applied',
-    }
+    return isDone(sub) || node === undefined ? [] : { node, group, is: statusOf(sub) }
   })
 }
 
@@ -127,7 +107,7 @@ function splitIntoParts(
 
 function partOf(title: string, cells: readonly NodeCell[]): NodeMapPart {
   const namesOf = (some: readonly NodeCell[]): string[] => some.map(({ node }) => node.name)
-  const harmed = namesOf(cells.filter(({ isHarmed }) => isHarmed))
+  const harmed = namesOf(cells.filter(({ is }) => is === 'harmed'))
   return {
     title,
     statuses: [...Map.groupBy(cells, ({ is }) => is)].map(([is, own]) => ({ is, nodes: namesOf(own) })),

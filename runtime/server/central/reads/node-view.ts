@@ -1,6 +1,7 @@
 import { allProcessesOf } from '../../../../actors/subscription/idle-processes.ts'
 import { groupAddress, nodeAddress, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
 import type { LinkFault } from '../../../../actors/node/statechart.ts'
+import type { NodeRolloutStatus } from '../../../core/contract/node-status.ts'
 import { versionSkew } from '../../../core/contract/version-skew.ts'
 import type { NodeView } from '../../../core/contract/views.ts'
 import { type ActorRecord, contextAt, contextOf, nodeStateOf } from '../../../core/kernel/actor-record.ts'
@@ -18,13 +19,18 @@ import { processCause } from '../../../core/leader/parse-cause.ts'
  * Returns the API view of a node, with its groups sorted by name. Compares its version with `centralVersion`, if
  * known.
  */
-export function nodeView(view: StateView, record: ActorRecord<'node'>, centralVersion?: string): NodeView {
+export function nodeView(
+  view: StateView,
+  record: ActorRecord<'node'>,
+  statusOf: (sub: ActorRecord<'sub'>) => NodeRolloutStatus,
+  centralVersion?: string,
+): NodeView {
   const node = contextOf(record)
   const { lifecycle } = nodeStateOf(record)
   const subscriptions = Object.keys(node.groups)
     .sort()
     // A node still lists a deleted group, which has no subscription.
-    .flatMap(group => contextAt(view, subscriptionAddress(group, node.name)) ?? [])
+    .flatMap(group => view.get(subscriptionAddress(group, node.name)) ?? [])
   const skew = centralVersion === undefined ? undefined : versionSkew(node.version, centralVersion)
   return {
     name: node.name,
@@ -40,11 +46,22 @@ export function nodeView(view: StateView, record: ActorRecord<'node'>, centralVe
     ...(node.refusedName !== undefined && { refusedName: node.refusedName }),
     ...(node.version === '' ? {} : { version: node.version }),
     ...(skew === undefined ? {} : { versionSkew: skew }),
-    groups: subscriptions.map(sub => {
+    groups: subscriptions.map(one => {
+      const sub = contextOf(one)
       const { group, via = 'token', active, digest } = sub
-      return { group, via, staged: stagedOf(sub), active, digest, stale: isStale(view, sub) }
+      return {
+        group,
+        via,
+        staged: stagedOf(sub),
+        active,
+        digest,
+        stale: isStale(view, sub),
+        status: statusOf(one),
+      }
     }),
-    processes: subscriptions.flatMap(sub => processViews(sub).map(one => ({ group: sub.group, ...one }))),
+    processes: subscriptions
+      .map(one => contextOf(one))
+      .flatMap(sub => processViews(sub).map(one => ({ group: sub.group, ...one }))),
   }
 }
 

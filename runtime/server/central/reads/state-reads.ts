@@ -26,6 +26,7 @@ import { createJobReads } from './job-reads.ts'
 import type { JobSummaries } from './job-summaries.ts'
 import { livenessOf, notFound } from './lookup.ts'
 import { nodeMap } from './node-map.ts'
+import { nodeStatuses } from './node-statuses.ts'
 import { nodeView } from './node-view.ts'
 import { pageOf } from './page-of.ts'
 import { createRequestReads } from './request-reads.ts'
@@ -131,7 +132,7 @@ function nodeReads(
     node(name) {
       const record = positioned.view.get(nodeAddress(name))
       if (record === undefined) throw notFound('node', name)
-      return nodeView(positioned.view, record, version)
+      return nodeView(positioned.view, record, nodeStatuses(positioned.view), version)
     },
     nodeBriefs: () =>
       positioned.view
@@ -141,17 +142,19 @@ function nodeReads(
           const { name, sinceMs, labels } = contextOf(record)
           return { name, liveness: livenessOf(record), sinceMs, labels }
         }),
-    nodes: (page, keep = () => true) =>
-      pageOf(
+    nodes(page, keep = () => true) {
+      const statusOf = nodeStatuses(positioned.view)
+      return pageOf(
         {
           items: positioned.view
             .list('node')
             .filter(record => !isDone(record) && keep(contextOf(record).name)),
           keyOf: record => contextOf(record).name,
-          view: record => nodeView(positioned.view, record, version),
+          view: record => nodeView(positioned.view, record, statusOf, version),
         },
         page,
-      ),
+      )
+    },
   }
 }
 

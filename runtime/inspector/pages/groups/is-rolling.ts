@@ -1,0 +1,5 @@
+import type { GroupView } from '../../../core/contract/views.ts'
+
+export function isRolling({ state }: GroupView): boolean {
+  return state === 'rolling'
+}
