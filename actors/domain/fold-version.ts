@@ -238,6 +238,8 @@ export const SINCE = {
   verdictsAreStored: 36,
   /** A group records how its pods and containers ended. A subscription counts the short runs of a service. */
   endsAreRecorded: 36,
+  /** A change request records who decided on it, and why. */
+  decisionsAreRecorded: 36,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

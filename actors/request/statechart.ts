@@ -1,5 +1,6 @@
 import { type Address, addressOf } from '../domain/address.ts'
 import type { Digest } from '../domain/canonical/digest.ts'
+import { SINCE } from '../domain/fold-version.ts'
 import { defineStatechart, type On, type Stamped } from '../domain/statechart.ts'
 import { emit, type InputOf, type Instruction, spawn } from '../domain/instruction.ts'
 import { storedText } from '../domain/stored-text.ts'
@@ -7,6 +8,16 @@ import type { OutputNames } from '../domain/output-type.ts'
 
 /** Maximum number of closed change requests that stay readable. Older ones remain only in the journal. */
 const REQUESTS_KEPT_MAX = 2_000
+
+/** A request keeps its newest decisions. The audit log has all of them. */
+const DECISIONS_MAX = 20
+
+export interface Decision {
+  readonly outcome: 'approved' | 'rejected' | 'withdrawn' | 'published'
+  readonly by: string
+  readonly reason: string | null
+  readonly atMs: number
+}
 
 export interface Approval {
   readonly by: string
@@ -44,6 +55,8 @@ export interface RequestContext extends RequestDraft {
   /** All authors, in order of first contribution. */
   readonly authors: readonly string[]
   readonly approvals: readonly Approval[]
+  /** Oldest first. They outlast edits. Since fold version 36. */
+  readonly decisions?: readonly Decision[]
   readonly reason: string | null
   /** Its content was edited after a submission, so a reviewer may have read another one. */
   readonly isEditedLate?: true
@@ -128,6 +141,15 @@ function spawnNotifications(
         approvals: approvals.length,
       })
     })
+}
+
+function decisionsField(
+  { decisions = [] }: RequestContext,
+  outcome: Decision['outcome'],
+  { by, reason = null, at }: Attributed & Stamped,
+): Pick<RequestContext, 'decisions'> {
+  if (at.fold < SINCE.decisionsAreRecorded) return {}
+  return { decisions: [...decisions, { outcome, by, reason, atMs: at.wallMs }].slice(-DECISIONS_MAX) }
 }
 
 type RequestEvent = NotifyingEvent &
@@ -243,20 +265,30 @@ export const requestStatechart = defineStatechart<RequestContext>()({
         changedAtMs: at.wallMs,
       }
     },
-    addApproval({ approvals }, { by, digest, at, instead }: On<RequestEvent, 'APPROVE' | 'ADD_APPROVAL'>) {
-      const others = approvals.filter(one => !instead.includes(one.by))
-      return { approvals: [...others, { by, digest, atMs: at.wallMs }], changedAtMs: at.wallMs }
+    addApproval(context, event: On<RequestEvent, 'APPROVE' | 'ADD_APPROVAL'>) {
+      const { by, digest, at, instead } = event
+      const others = context.approvals.filter(one => !instead.includes(one.by))
+      return {
+        approvals: [...others, { by, digest, atMs: at.wallMs }],
+        ...decisionsField(context, 'approved', event),
+        changedAtMs: at.wallMs,
+      }
     },
     dropApprovals: () => ({ approvals: [] }),
-    setReason: (_, { reason, successor, at }: On<RequestEvent, 'REJECT' | 'WITHDRAW' | 'MOVED'>) => ({
-      ...(typeof successor === 'string' && { successor }),
-      reason: reason ?? null,
-      changedAtMs: at.wallMs,
-    }),
-    setPublishingJob: (_, { job, reason, at }: On<RequestEvent, 'PUBLISH' | 'FORCE'>) => ({
-      job,
-      reason: reason ?? null,
-      changedAtMs: at.wallMs,
+    setReason(context, event: On<RequestEvent, 'REJECT' | 'WITHDRAW' | 'MOVED'>) {
+      const { type, reason, successor, at } = event
+      return {
+        ...(typeof successor === 'string' && { successor }),
+        ...(type !== 'MOVED' && decisionsField(context, type === 'REJECT' ? 'rejected' : 'withdrawn', event)),
+        reason: reason ?? null,
+        changedAtMs: at.wallMs,
+      }
+    },
+    setPublishingJob: (context, event: On<RequestEvent, 'PUBLISH' | 'FORCE'>) => ({
+      job: event.job,
+      ...decisionsField(context, 'published', event),
+      reason: event.reason ?? null,
+      changedAtMs: event.at.wallMs,
     }),
   },
   instructions: {

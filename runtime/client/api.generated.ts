@@ -99,6 +99,10 @@ export interface Audit {
   readonly ip?: string
   /** the change message */
   readonly message?: string
+  readonly request?: {
+    readonly title: string
+    readonly resources: ReadonlyArray<string>
+  }
   readonly diff?: JobDiff
 }
 
@@ -1597,6 +1601,14 @@ export interface Request {
       }>
     }>
   }
+  /** the last 20 decisions, oldest first, including those before an edit */
+  readonly decisions?: ReadonlyArray<{
+    readonly outcome: "approved" | "rejected" | "withdrawn" | "published"
+    readonly by: string
+    /** ISO 8601, UTC */
+    readonly at: string
+    readonly reason?: string
+  }>
   readonly reason?: string
   readonly job?: string
   /** the `request/ID` or `job/ID` of the later apply that withdrew it */
@@ -2915,6 +2927,8 @@ export interface PostRequestsBody {
     readonly remove?: ReadonlyArray<string>
     /** the base version for the change, if groups run different versions */
     readonly from?: number
+    /** fail unless the ConfigSet is still at this version */
+    readonly ifVersion?: number
     /** new or existing keys to seal. They remain sealed in later changes */
     readonly seal?: ReadonlyArray<string>
     /** sealed keys in `set` to store as plaintext */
@@ -2923,6 +2937,7 @@ export interface PostRequestsBody {
     readonly sealNew?: ReadonlyArray<string>
   }>
   readonly documents?: string | ReadonlyArray<{ readonly [key: string]: unknown }>
+  /** also submit it. Invalid content is then refused, and leaves no draft */
   readonly submit?: boolean
   /** for one Group or Policy: fail with 412 unless it still has this `specDigest` */
   readonly ifSpec?: string
@@ -2945,6 +2960,8 @@ export interface PutRequestsIdBody {
     readonly remove?: ReadonlyArray<string>
     /** the base version for the change, if groups run different versions */
     readonly from?: number
+    /** fail unless the ConfigSet is still at this version */
+    readonly ifVersion?: number
     /** new or existing keys to seal. They remain sealed in later changes */
     readonly seal?: ReadonlyArray<string>
     /** sealed keys in `set` to store as plaintext */
@@ -2953,7 +2970,10 @@ export interface PutRequestsIdBody {
     readonly sealNew?: ReadonlyArray<string>
   }>
   readonly documents?: string | ReadonlyArray<{ readonly [key: string]: unknown }>
+  /** also submit it. Invalid content is then refused, and leaves no draft */
   readonly submit?: boolean
+  /** fail unless the request still has this `review` */
+  readonly review?: string
 }
 
 export interface GetRequestsIdProgressAnswer {
@@ -3013,6 +3033,8 @@ export interface PostRequestsPreviewBody {
     readonly remove?: ReadonlyArray<string>
     /** the base version for the change, if groups run different versions */
     readonly from?: number
+    /** fail unless the ConfigSet is still at this version */
+    readonly ifVersion?: number
     /** new or existing keys to seal. They remain sealed in later changes */
     readonly seal?: ReadonlyArray<string>
     /** sealed keys in `set` to store as plaintext */

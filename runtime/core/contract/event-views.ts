@@ -31,6 +31,8 @@ export const auditSchema = object(
     traceId: text(),
     ip: text("the caller's IP address"),
     message: text('the change message'),
+    /** Set for a step of a change request, while that is retained. */
+    request: object({ title: text(), resources: array(text('the address of a resource that it changes')) }),
     /** Set only with `?diff=true`, while the job is retained. */
     diff: ref<JobDiff>('JobDiff'),
   },

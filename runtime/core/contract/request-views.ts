@@ -85,6 +85,15 @@ export const requestSchema = object(
       ...evidenceSchema,
       description: 'for a promotion, where its values ran. Editing the request removes it',
     },
+    decisions: {
+      ...array(
+        object(
+          { outcome: oneOf('approved', 'rejected', 'withdrawn', 'published'), by: text(), at: time },
+          { reason: text() },
+        ),
+      ),
+      description: 'the last 20 decisions, oldest first, including those before an edit',
+    },
     reason: text(),
     job: text(),
     successor,

@@ -157,16 +157,15 @@ export interface RequestWrites {
     caller: Caller,
   ): Promise<{ readonly job: JobView } | { readonly request: RequestView }>
   createRequest(
-    content: RequestContent &
-      Pick<ApplyOptions, 'ifSpec'> & { readonly title?: string; readonly isEmergency?: true },
+    content: RequestContent & DraftOptions & Pick<ApplyOptions, 'ifSpec'> & { readonly isEmergency?: true },
     caller: Caller,
   ): Promise<RequestView>
   /** Returns the diff that a new request would have. Requires the same role as creating it. */
   previewRequest(content: RequestContent, caller: Caller): Promise<DiffView>
-  /** Clears all approvals. */
+  /** Clears all approvals. Fails if the request no longer has this `review`. */
   editRequest(
     id: string,
-    content: RequestContent & { readonly title?: string },
+    content: RequestContent & DraftOptions & { readonly review?: Digest | undefined },
     caller: Caller,
   ): Promise<RequestView>
   /** Fails if the request no longer has this `review`. An approval also fails if its plan is not `digest`. */
@@ -388,6 +387,15 @@ export interface RequestContent extends MergeOptions, Confirmations {
     readonly labels: Digest
     readonly replaced?: readonly ReplacedRequest[]
   }
+}
+
+/** The parts of a request's creation or edit that its content does not store. */
+export interface DraftOptions {
+  readonly title?: string
+  /** Compare-and-swap on the versions of its ConfigSets, by path. */
+  readonly ifVersions?: Readonly<Record<string, number>>
+  /** Refuses content that could not be submitted, instead of storing it as a draft. */
+  readonly mustBeValid?: boolean
 }
 
 /** An earlier request of a pipeline. */

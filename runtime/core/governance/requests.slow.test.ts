@@ -154,9 +154,11 @@ test('an invalid draft lists its problems and cannot be submitted for review', a
   t.deepEqual(problems.map(({ pointer }: { pointer: string }) => pointer).sort(), ['/limit', '/old', '/size'])
   t.is((await di('POST', `requests/${id}/submit`)).status, 422)
   const changes = [{ path: '/app', set: { limit: 'many' } }]
-  const refused = (await di('POST', 'requests', { changes, submit: true })).body
-  const [, kept] = /konor request show (\w+)/.exec(refused.detail) ?? []
-  t.like((await di('GET', `requests/${kept}`)).body, { state: 'draft' })
+  t.like(await di('POST', 'requests', { changes, submit: true }), {
+    status: 422,
+    body: { errors: [{ pointer: '/limit' }] },
+  })
+  t.is((await di('GET', 'requests')).body.items[0].id, id, 'a refused submission leaves no draft')
   t.like(await di('PUT', 'config/app/limit', { value: 'many' }), {
     status: 422,
     body: { errors: [{ pointer: '/limit' }] },

@@ -2446,6 +2446,30 @@ func (e RehearsalState) Valid() bool {
 	}
 }
 
+// Defines values for RequestDecisionsOutcome.
+const (
+	RequestDecisionsOutcomeApproved  RequestDecisionsOutcome = "approved"
+	RequestDecisionsOutcomePublished RequestDecisionsOutcome = "published"
+	RequestDecisionsOutcomeRejected  RequestDecisionsOutcome = "rejected"
+	RequestDecisionsOutcomeWithdrawn RequestDecisionsOutcome = "withdrawn"
+)
+
+// Valid indicates whether the value is a known member of the RequestDecisionsOutcome enum.
+func (e RequestDecisionsOutcome) Valid() bool {
+	switch e {
+	case RequestDecisionsOutcomeApproved:
+		return true
+	case RequestDecisionsOutcomePublished:
+		return true
+	case RequestDecisionsOutcomeRejected:
+		return true
+	case RequestDecisionsOutcomeWithdrawn:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for RequestState.
 const (
 	RequestStateApproved      RequestState = "approved"
@@ -3315,10 +3339,14 @@ type Audit struct {
 	IP *string `json:"ip,omitempty"`
 
 	// Message the change message
-	Message  *string      `json:"message,omitempty"`
-	Outcome  AuditOutcome `json:"outcome"`
-	Resource string       `json:"resource"`
-	TraceID  *string      `json:"traceId,omitempty"`
+	Message *string      `json:"message,omitempty"`
+	Outcome AuditOutcome `json:"outcome"`
+	Request *struct {
+		Resources []string `json:"resources"`
+		Title     string   `json:"title"`
+	} `json:"request,omitempty"`
+	Resource string  `json:"resource"`
+	TraceID  *string `json:"traceId,omitempty"`
 }
 
 // AuditOutcome defines model for Audit.Outcome.
@@ -6773,6 +6801,9 @@ type PostRequestsBody struct {
 		// From the base version for the change, if groups run different versions
 		From *int64 `json:"from,omitempty"`
 
+		// IfVersion fail unless the ConfigSet is still at this version
+		IfVersion *int64 `json:"ifVersion,omitempty"`
+
 		// Path A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.
 		Path   string   `json:"path"`
 		Remove []string `json:"remove,omitempty"`
@@ -6794,6 +6825,8 @@ type PostRequestsBody struct {
 
 	// IfSpec for one Group or Policy: fail with 412 unless it still has this `specDigest`
 	IfSpec *string `json:"ifSpec,omitempty"`
+
+	// Submit also submit it. Invalid content is then refused, and leaves no draft
 	Submit *bool   `json:"submit,omitempty"`
 	Title  *string `json:"title,omitempty"`
 }
@@ -6864,6 +6897,9 @@ type PostRequestsPreviewBody struct {
 	Changes []struct {
 		// From the base version for the change, if groups run different versions
 		From *int64 `json:"from,omitempty"`
+
+		// IfVersion fail unless the ConfigSet is still at this version
+		IfVersion *int64 `json:"ifVersion,omitempty"`
 
 		// Path A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.
 		Path   string   `json:"path"`
@@ -7189,6 +7225,9 @@ type PutRequestsIDBody struct {
 		// From the base version for the change, if groups run different versions
 		From *int64 `json:"from,omitempty"`
 
+		// IfVersion fail unless the ConfigSet is still at this version
+		IfVersion *int64 `json:"ifVersion,omitempty"`
+
 		// Path A ConfigSet path: one or more names, each preceded by `/`, for example `/teams/payments`.
 		Path   string   `json:"path"`
 		Remove []string `json:"remove,omitempty"`
@@ -7204,8 +7243,13 @@ type PutRequestsIDBody struct {
 		Unseal []string `json:"unseal,omitempty"`
 	} `json:"changes,omitempty"`
 	Documents *PutRequestsIDBody_Documents `json:"documents,omitempty"`
-	Submit    *bool                        `json:"submit,omitempty"`
-	Title     *string                      `json:"title,omitempty"`
+
+	// Review fail unless the request still has this `review`
+	Review *string `json:"review,omitempty"`
+
+	// Submit also submit it. Invalid content is then refused, and leaves no draft
+	Submit *bool   `json:"submit,omitempty"`
+	Title  *string `json:"title,omitempty"`
 }
 
 // PutRequestsIDBodyDocuments0 manifests as YAML
@@ -7311,6 +7355,15 @@ type Request struct {
 	// CreatedAt ISO 8601, UTC
 	CreatedAt time.Time `json:"createdAt"`
 
+	// Decisions the last 20 decisions, oldest first, including those before an edit
+	Decisions []struct {
+		// At ISO 8601, UTC
+		At      time.Time               `json:"at"`
+		By      string                  `json:"by"`
+		Outcome RequestDecisionsOutcome `json:"outcome"`
+		Reason  *string                 `json:"reason,omitempty"`
+	} `json:"decisions,omitempty"`
+
 	// Documents the manifests. List responses omit manifests over 1 MiB
 	Documents *string `json:"documents,omitempty"`
 
@@ -7383,6 +7436,9 @@ type Request struct {
 	Unless   map[string]string `json:"unless,omitempty"`
 	Warnings []string          `json:"warnings,omitempty"`
 }
+
+// RequestDecisionsOutcome defines model for Request.Decisions.Outcome.
+type RequestDecisionsOutcome string
 
 // RequestState defines model for Request.State.
 type RequestState string

@@ -4,7 +4,12 @@ import { requestAddress } from '../../../../actors/domain/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { isPath } from '../../../../actors/domain/names.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
-import type { MergeOptions, RequestContent, RequestStep } from '../../../core/contract/writes.ts'
+import type {
+  DraftOptions,
+  MergeOptions,
+  RequestContent,
+  RequestStep,
+} from '../../../core/contract/writes.ts'
 import {
   requestProgressSchema,
   type RequestView,
@@ -19,6 +24,7 @@ import {
   boolean,
   closed,
   digest,
+  integer,
   mapOf,
   nullable,
   ref,
@@ -55,6 +61,7 @@ const tag = 'requests'
 const params = { id: text() }
 const reason = { ...text(), maxLength: 1_000 }
 const review = { ...digest, description: 'fail unless the request still has this `review`' }
+const ifVersion = { ...integer, description: 'fail unless the ConfigSet is still at this version' }
 const emergency = {
   ...boolean,
   description: "lets an admin's break-glass draft exceed the limit of open requests",
@@ -70,13 +77,13 @@ const fields = {
     ...array(
       closed(
         { path: pathSchema },
-        { set: mapOf(anyValue), remove: array(text()), from: startVersion, ...sealing, sealNew },
+        { set: mapOf(anyValue), remove: array(text()), from: startVersion, ifVersion, ...sealing, sealNew },
       ),
     ),
     maxItems: CHANGES_MAX,
   },
   documents: anyOf(text('manifests as YAML'), array({ type: 'object' })),
-  submit: boolean,
+  submit: { ...boolean, description: 'also submit it. Invalid content is then refused, and leaves no draft' },
 }
 const body = closed({}, fields)
 const contentQuery = query({ ...keepEditsQuery, ...allowJumpQuery, ...forceChangeQuery })
@@ -99,6 +106,7 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
       const made = await control.createRequest(
         {
           ...contentWithOptions(request, request.body.ifSpec),
+          ...draftOptionsOf(request.body),
           ...condition,
           ...(request.body.emergency && { isEmergency: true }),
         },
@@ -120,14 +128,15 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
     summary: 'Replace the content of a change request. This clears its approvals',
     params,
     query: contentQuery,
-    body,
+    body: closed({}, { ...fields, review }),
     answers: { 200: ref('Request') },
     bodyLimit,
     async handler(request) {
       const { id } = request.params
       const caller = callerOf(request)
-      const found = await control.editRequest(id, contentWithOptions(request), caller)
-      return request.body.submit === true && found.state !== 'pending-review'
+      const edit = { ...contentWithOptions(request), ...draftOptionsOf(request.body) }
+      const found = await control.editRequest(id, { ...edit, review: request.body.review }, caller)
+      return request.body.submit === true && found.state === 'draft'
         ? control.stepRequest(id, 'submit', {}, callerForSecondWrite(caller))
         : found
     },
@@ -342,23 +351,30 @@ export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void
 function contentWithOptions(
   request: FastifyRequest<{ Body: Infer<typeof body>; Querystring: MergeOptions }>,
   specDigest?: string,
-): ReturnType<typeof contentOf> {
+): RequestContent {
   const content = { ...contentOf(request.body), ...request.query }
   return content.sources.length === 0 ? content : { ...content, ...mergeOptionsOf(request, specDigest) }
 }
 
-function contentOf({
-  title,
-  changes = [],
-  documents = [],
-}: Infer<typeof body>): RequestContent & { title?: string } {
+function draftOptionsOf({ title, changes = [], submit }: Infer<typeof body>): DraftOptions {
+  const versions = changes.flatMap(one => (one.ifVersion === undefined ? [] : [[one.path, one.ifVersion]]))
+  return {
+    ...(title === undefined ? {} : { title }),
+    ifVersions: Object.fromEntries(versions),
+    mustBeValid: submit === true,
+  }
+}
+
+function contentOf({ changes = [], documents = [] }: Infer<typeof body>): RequestContent {
   const texts = typeof documents === 'string' ? [documents] : documents.map(one => JSON.stringify(one))
   if (changes.length + texts.length === 0) throw invalidRequest('expected `changes` or `documents`')
   const twice = changes.find(({ path }, index) => changes.findIndex(one => one.path === path) !== index)
   if (twice !== undefined) throw invalidRequest(`duplicate path ${twice.path}: specify one change per path`)
   return {
-    ...(title === undefined ? {} : { title }),
-    changes: changes.map(({ path, set = {}, remove = [], ...more }) => ({ path, set, remove, ...more })),
+    changes: changes.map(change => {
+      const { path, set = {}, remove = [], ifVersion: _, ...more } = change
+      return { path, set, remove, ...more }
+    }),
     sources: texts.map((manifest, index) => ({ file: `request-${index + 1}.yaml`, text: manifest })),
   }
 }

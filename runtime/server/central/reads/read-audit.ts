@@ -10,7 +10,7 @@ import { isoTime } from '../../../lib/text/iso-time.ts'
 import { outputIdText } from './record-index.ts'
 import { type FoundOutput, scanOutputs } from './scan-outputs.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
-import { groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
+import { groupAddress, jobAddress, requestAddress } from '../../../../actors/domain/addresses.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { groupsUsing } from './job-diff.ts'
@@ -30,15 +30,27 @@ export async function readAudit(
     record: ({ wallMs }) => wallMs >= span.fromMs && wallMs <= span.toMs,
     output: (output, seq) => matches(sources.leader.view, output, seq, filter),
   })
-  return { items: items.map(auditView), next }
+  const withRequest = (entry: AuditView): AuditView => {
+    const request = requestAt(sources.leader.view, entry.resource, filter)
+    return request === undefined ? entry : { ...entry, request }
+  }
+  return { items: items.map(auditView).map(withRequest), next }
 }
 
-function matches(
+/** The entry of a request's step names only the request. Returns what it changes, if the caller may see it. */
+function requestAt(
   view: StateView,
-  { type, data }: Output,
-  seq: number,
-  { actor, action, resource, keep, sees = () => true }: AuditFilter,
-): boolean {
+  resource: string,
+  { sees = () => true }: AuditFilter,
+): AuditView['request'] {
+  if (!resource.startsWith('proposal/')) return undefined
+  const address = requestAddress(nameIn(resource))
+  const request = contextAt(view, address)
+  return request && sees(address) ? { title: request.title, resources: Object.keys(request.base) } : undefined
+}
+
+function matches(view: StateView, { type, data }: Output, seq: number, filter: AuditFilter): boolean {
+  const { actor, action, resource, keep, sees = () => true } = filter
   const detail = data['detail'] as JobDetail
   return (
     type === AUDIT_OUTPUT &&
@@ -47,6 +59,8 @@ function matches(
     (resource === undefined ||
       String(data['resource']).startsWith(resource) ||
       [String(data['resource']), ...changedSets(detail, resource)].some(one => isNamed(one, resource)) ||
+      requestAt(view, String(data['resource']), filter)?.resources.some(one => isNamed(one, resource)) ===
+        true ||
       reachedGroups(view, detail).some(one => isNamed(one, resource) && sees(one))) &&
     keep?.(data, seq) !== false
   )

@@ -1,5 +1,6 @@
 import { type Address, pathAfterKind } from '../../../../actors/domain/address.ts'
 import { requestAddress } from '../../../../actors/domain/addresses.ts'
+import type { Decision } from '../../../../actors/request/statechart.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { RequestContent } from '../../../core/contract/writes.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
@@ -77,6 +78,7 @@ async function requestView(
     plan: { digest: plan },
     review: reviewDigest(context),
     approvals: approvals.map(({ by, digest, atMs }) => ({ by, digest, at: isoTime(atMs) })),
+    ...(context.decisions && { decisions: context.decisions.map(decisionView) }),
     needed,
     ...(context.affects && { affects: context.affects }),
     base: Object.fromEntries(Object.entries(base).map(([address, version]) => [nameIn(address), version])),
@@ -86,6 +88,15 @@ async function requestView(
     createdAt: isoTime(context.createdAtMs),
     changedAt: isoTime(context.changedAtMs),
   }
+}
+
+function decisionView({
+  outcome,
+  by,
+  reason,
+  atMs,
+}: Decision): NonNullable<RequestView['decisions']>[number] {
+  return { outcome, by, at: isoTime(atMs), ...(reason !== null && { reason }) }
 }
 
 /** An undo of the undo brings the change back. */

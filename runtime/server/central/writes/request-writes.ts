@@ -1,11 +1,11 @@
 import { requestAddress } from '../../../../actors/domain/addresses.ts'
 import { readerOf, viewDenied } from '../../../core/governance/reader.ts'
-import type { DraftProblem } from '../../../../actors/request/statechart.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { stepBlockers } from '../../../core/leader/prepare/checks/blockers.ts'
 import { refuseUnexplainedUrgency } from '../../../core/leader/prepare/plan/immediate-jobs.ts'
 import { refuseChangedSpec } from '../../../core/leader/prepare/versions/declared-spec.ts'
+import { withCopiesSealed } from '../../../core/leader/prepare/versions/keys-to-seal.ts'
 import { inputOf, uncheckedInput, declarationOf } from '../../../core/leader/input-of.ts'
 import { type PreparedApply, documentsToDeclare } from '../../../core/leader/prepare/prepare-apply.ts'
 import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
@@ -49,7 +49,8 @@ import { refuseChangedReview, refuseUnseenEdit } from '../../../core/leader/prep
 import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
 import { parseDraft } from './request-sources.ts'
 import { contentDiff, implausibleDraftWarnings } from './request-diff.ts'
-import { markStale, prepareReviewed } from './stale-requests.ts'
+import { invalidRequestError, refuseUnmetConditions } from './request-conditions.ts'
+import { markStale, prepareReviewed, refuseRevertedLines } from './stale-requests.ts'
 
 type RequestWrites = Pick<
   ControlWrites,
@@ -62,7 +63,7 @@ export type Proposed = RequestStepBody & Pick<Prepared, 'blobs'>
 export function requestWrites(context: WritesContext): RequestWrites {
   const { clock, random, reads } = context
   return {
-    async createRequest({ title = '', ifSpec, isEmergency, ...given }, caller) {
+    async createRequest({ title = '', ifSpec, isEmergency, ifVersions, mustBeValid, ...given }, caller) {
       const create = {
         step: 'create',
         id: newId(clock, random),
@@ -73,17 +74,25 @@ export function requestWrites(context: WritesContext): RequestWrites {
       const draft = await propose(context, caller, preparation => {
         if (ifSpec !== undefined)
           refuseChangedSpec(preparation.view, caller.principal, read(content.sources), ifSpec)
-        return { ...create, ...compileDraft(preparation, read, caller, content) }
+        const step = { ...create, ...compileDraft(preparation, read, caller, content) }
+        refuseUnmetConditions(preparation, caller, step, { ifVersions, mustBeValid })
+        return step
       })
       return withDraftWarnings(context, read, content, caller, draft)
     },
-    async editRequest(id, { title, ...given }, caller) {
+    async editRequest(id, { title, review, ifVersions, mustBeValid, ...given }, caller) {
       const { content, read } = await parseDraft(context, given, caller.principal)
       const edit = { step: 'edit', id, ...(title === undefined ? {} : { title }) } as const
       const draft = await propose(context, caller, preparation => {
         refuseEditOfPipeline(preparation, id, caller)
         const isLate = stateText(requestNamed(preparation, id)) !== 'draft'
-        return { ...edit, ...(isLate && { isLate }), ...compileDraft(preparation, read, caller, content) }
+        const step = {
+          ...edit,
+          ...(isLate && { isLate }),
+          ...compileDraft(preparation, read, caller, content),
+        }
+        refuseUnmetConditions(preparation, caller, step, { review, ifVersions, mustBeValid })
+        return step
       })
       return withDraftWarnings(context, read, content, caller, draft)
     },
@@ -100,8 +109,10 @@ export function requestWrites(context: WritesContext): RequestWrites {
         // The fold rejects a caller that may not submit the request. Do not reveal its problems here.
         const isDenied = stepBlockers(preparation.view, caller.principal, id).submit !== undefined
         if (step !== 'submit' || isDone(found) || isDenied) return { step, id, ...stepFields }
+        refuseRevertedLines(preparation, found)
         const written = compileDraft(preparation, read, caller, contentOf(preparation, found))
-        if (written.wording.plan === null) throw invalidRequestError(id, written.wording.problems)
+        if (written.wording.plan === null)
+          throw invalidRequestError(`request ${id}`, written.wording.problems)
         return { step, id, ...stepFields, ...written }
       })
       return proposed.catch(async (thrown: unknown) => {
@@ -205,11 +216,17 @@ async function previewRequest(
   const create = { step: 'create', id: newId(clock, random), title: '' } as const
   // This call throws the denial.
   if (!scopes.includes('admin')) await leader.dryRun(() => ({ input: inputOf(caller, 'propose', create) }))
-  const { problems } = await leader.dryRun(preparation => {
+  const { problems, changes } = await leader.dryRun(preparation => {
     const { wording, blobs = [] } = compileDraft(preparation, read, caller, content)
-    return { input: inputOf(caller, 'propose', { ...create, wording }), blobs, problems: wording.problems }
+    return {
+      input: inputOf(caller, 'propose', { ...create, wording }),
+      blobs,
+      problems: wording.problems,
+      changes: content.changes.map(change => withCopiesSealed(preparation, caller, change)),
+    }
   })
-  const diff = await contentDiff(context, read, { content, isOpen: problems.length === 0 }, principal)
+  const request = { content: { ...content, changes }, isOpen: problems.length === 0 }
+  const diff = await contentDiff(context, read, request, principal)
   return withWarnings(
     diff,
     problems.map(({ pointer = '', message }) => `${pointer} ${message}`.trim()),
@@ -321,11 +338,4 @@ const NOTHING = {
   retry: [],
   idempotency: null,
   action: 'request.publish',
-}
-
-function invalidRequestError(id: string, problems: readonly DraftProblem[]): KonorError {
-  const [first] = problems
-  const where = first?.pointer === undefined ? '' : `${first.pointer} `
-  const message = `request ${id} cannot be published: ${where}${first?.message ?? 'it changes nothing'}`
-  return new KonorError('KONOR_ENGINE_INVALID', message, { errors: [...problems] })
 }

@@ -7,8 +7,16 @@ import { type ActorRecord, contextOf } from '../../../core/kernel/actor-record.t
 import { declarationOf, inputOf } from '../../../core/leader/input-of.ts'
 import type { JobRequest, Preparation } from '../../../core/leader/preparation.ts'
 import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
-import { whyExceeded, whyOutdated } from '../../../core/leader/prepare/review/judge-review.ts'
+import {
+  keysChangedSince,
+  whyExceeded,
+  whyOutdated,
+} from '../../../core/leader/prepare/review/judge-review.ts'
 import { submittedReview } from '../../../core/leader/prepare/review/reviewed-state.ts'
+import type { Review } from '../../../core/leader/prepare/review/review.ts'
+import { declaredSet } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
+import { keysText } from '../../../core/leader/committed-values.ts'
+import { mapInBlob } from '../../../core/manifest/canonical-entries.ts'
 import type { ReadSources } from './parse-ahead.ts'
 import { contentOf, orRefusal, prepareContent, requestNamed } from './request-content.ts'
 import type { WritesContext } from './writes-context.ts'
@@ -43,6 +51,30 @@ export function prepareReviewed(
     review && from && whyExceeded(preparation, review, { ...from, job: declarationOf(input).job })
   if (exceeded !== undefined) throw staleError(request, exceeded)
   return prepared
+}
+
+/**
+ * A request stores whole values. Submitting it again would revert the lines or members that another job has changed
+ * since. A single value may be replaced, because that is all that the author and the reviewers decide on.
+ */
+export function refuseRevertedLines(preparation: Preparation, request: ActorRecord<'proposal'>): void {
+  const { id, review } = contextOf(request)
+  if (review === undefined) return
+  for (const [path, set] of Object.entries((mapInBlob(preparation.blob(review)) as Review).sets)) {
+    const changed = new Set(keysChangedSince(preparation, path, set))
+    const theirs = Object.entries(declaredSet(preparation, path).entries).filter(([key]) => changed.has(key))
+    const opened = preparation.seals.openKnown(path, Object.fromEntries(theirs))
+    const keys = Object.keys(opened).filter(key => hasParts(opened[key]))
+    if (keys.length > 0)
+      throw new KonorError(
+        'KONOR_ENGINE_NOT_POSSIBLE',
+        `request ${id} would revert later changes of ${keysText(keys)} in ${path}: edit it in the web UI to merge them, or create a new request`,
+      )
+  }
+}
+
+function hasParts(value: unknown): boolean {
+  return typeof value === 'string' ? value.trim().includes('\n') : typeof value === 'object' && value !== null
 }
 
 const PLAN_MOVED = 'its plan has changed since it was submitted'

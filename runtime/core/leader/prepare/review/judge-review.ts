@@ -37,16 +37,23 @@ export function whyOutdated(preparation: Preparation, review: Review): string | 
   return undefined
 }
 
-/** Each key must have its reviewed old value or its reviewed new one. */
-function isSetAsReviewed(
-  preparation: Preparation,
-  path: string,
-  { version, keys, added, values, labels }: ReviewedSet,
-): boolean {
+function isSetAsReviewed(preparation: Preparation, path: string, set: ReviewedSet): boolean {
+  const { version, labels } = set
   const head = declaredSet(preparation, path)
   if (head.deleted) return version === 0
   if (head.version === version) return true
   if (labels !== undefined && digestOf(labels) !== digestOf(head.labels)) return false
+  return keysChangedSince(preparation, path, set).length === 0
+}
+
+/** Returns the keys that have neither their reviewed old value nor their reviewed new one. */
+export function keysChangedSince(
+  preparation: Preparation,
+  path: string,
+  { version, keys, added, values }: ReviewedSet,
+): readonly string[] {
+  const head = declaredSet(preparation, path)
+  if (head.deleted || head.version === version) return []
   const [agree, absent, changedAt] = [
     agreeAt(preparation, path),
     new Set(added),
@@ -58,7 +65,7 @@ function isSetAsReviewed(
     if (old !== undefined) return agree(key, old, head.entries)
     return Object.hasOwn(head.entries, key) ? Number(valueIn(changedAt, key)) <= version : absent.has(key)
   }
-  return keys.every(key => hasOldValue(key) || agree(key, values, head.entries))
+  return keys.filter(key => !hasOldValue(key) && !agree(key, values, head.entries))
 }
 
 /** Compares a review with the apply that would publish it. This is the last check before a publication. */
