@@ -91,6 +91,7 @@ const TESTS = [
     'undo',
     'editing',
     'unsent-edits',
+    'secrets-and-requests',
     'every-page',
     'daily-history',
     'protection',

@@ -24,19 +24,17 @@ export function useAll<Item>(
   return useResource<Page<Item>>(path && withLimit(path, PAGE_ITEMS), { ...options, read: readAll })
 }
 
-async function readAll<Item>(
+/** Reads every page of a list. Its other fields are those of the first page. */
+export async function readAll<Whole extends Page<unknown>>(
   path: string,
   signal: AbortSignal,
-  onPartial: (part: Page<Item>) => void,
-): Promise<Page<Item>> {
-  let all = await getJson<Page<Item>>(path, signal)
+  onPartial: (part: Whole) => void = () => {},
+): Promise<Whole> {
+  let all = await getJson<Whole>(path, signal)
   for (let pages = 1; all.next !== null && pages < PAGES_MAX; pages++) {
     onPartial(all)
-    const { items, next } = await getJson<Page<Item>>(
-      `${path}&cursor=${encodeURIComponent(all.next)}`,
-      signal,
-    )
-    all = { items: [...all.items, ...items], next }
+    const { items, next } = await getJson<Whole>(`${path}&cursor=${encodeURIComponent(all.next)}`, signal)
+    all = { ...all, items: [...all.items, ...items], next }
   }
   return all
 }

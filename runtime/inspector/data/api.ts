@@ -109,6 +109,8 @@ export interface Write {
   readonly yaml?: string
   /** The version or revision that the user saw, for compare-and-swap. */
   readonly ifMatch?: string | undefined
+  /** Central answers a repeated write with the result of the first. */
+  readonly idempotencyKey?: string | undefined
   /** The change message for the job and the audit log. */
   readonly message?: string
   readonly signal?: AbortSignal
@@ -119,13 +121,14 @@ export interface Write {
 export async function send<Body>(
   method: 'POST' | 'PUT' | 'PATCH' | 'DELETE',
   path: string,
-  { body, yaml, ifMatch, message = '', signal, isAutomatic = false }: Write = {},
+  { body, yaml, ifMatch, idempotencyKey, message = '', signal, isAutomatic = false }: Write = {},
 ): Promise<Body> {
   const headers: Record<string, string> = {}
   if (body !== undefined) headers['Content-Type'] = 'application/json'
   if (yaml !== undefined) headers['Content-Type'] = 'application/yaml'
   if (message !== '') headers['Konor-Message'] = encodeURIComponent(message.toWellFormed())
   if (ifMatch !== undefined) headers['If-Match'] = `"${ifMatch}"`
+  if (idempotencyKey !== undefined) headers['Idempotency-Key'] = idempotencyKey
   const text = body === undefined ? { body: yaml ?? null } : { body: JSON.stringify(body) }
   const attempt = async (): Promise<Body> => {
     const all = { ...headers, 'X-Konor-CSRF': csrf }

@@ -9,7 +9,7 @@ import { JsonView } from '../../parts/json-view.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
 import { Age } from '../../parts/time.tsx'
-import { addressHref, capitalize, formatLocalInput } from '../../parts/format-text.ts'
+import { capitalize, formatLocalInput, namesText } from '../../parts/format-text.ts'
 import { StepLink } from '../../parts/links.tsx'
 import { SetDiffs } from '../jobs/job-diff.tsx'
 
@@ -86,7 +86,7 @@ function Entries({ items, next }: Page<AuditView>) {
               </span>
             ),
           },
-          { title: 'Resource', cell: ({ resource }) => <a href={addressHref(resource)}>{resource}</a> },
+          { title: 'Resource', cell: entry => <Resource {...entry} /> },
           { title: 'Outcome', cell: ({ outcome, code }) => <Status is={outcome} detail={code} /> },
           { title: 'Details', cell: entry => <Details {...entry} /> },
         ]}
@@ -96,6 +96,36 @@ function Entries({ items, next }: Page<AuditView>) {
         {next !== null && <a href={withQuery(route, { [CURSOR]: next })}>Older</a>}
       </p>
     </>
+  )
+}
+
+/** The section that has a page for each kind of resource. */
+const SECTIONS: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    configset: 'config',
+    deployment: 'deployments',
+    group: 'groups',
+    job: 'jobs',
+    node: 'nodes',
+    offer: 'catalog',
+    policy: 'policies',
+    proposal: 'requests',
+    source: 'sources',
+  }),
+)
+
+function Resource({ resource, request }: AuditView) {
+  const [kind = '', ...name] = resource.split('/')
+  const section = SECTIONS.get(kind)
+  if (section === undefined || name.length === 0) return <span>{resource}</span>
+  const href = `/${section}/${name.map(encodeURIComponent).join('/')}`
+  if (request === undefined) return <a href={href}>{resource}</a>
+  const changed = request.resources.map(address => address.replace(/^configset/, ''))
+  return (
+    <span>
+      <a href={href}>{request.title === '' ? 'change request' : request.title}</a>{' '}
+      <span class="quiet">{namesText(changed, 3)}</span>
+    </span>
   )
 }
 

@@ -1,9 +1,8 @@
 import { useState } from 'preact/hooks'
 import type { RunningView } from '../../../core/contract/views.ts'
 import { versionText } from '../../../lib/text/version-text.ts'
-import { useResource } from '../../data/resource.ts'
 import { namesText } from '../../parts/format-text.ts'
-import type { SetPage } from './set-page.ts'
+import { type SetPage, useSetPage } from './set-page.ts'
 import { Select } from '../../parts/inputs.tsx'
 
 /** The base version of a change. */
@@ -36,7 +35,7 @@ export function useBaseVersion(declared: SetPage): BaseVersion {
   const isAmbiguous = startsFrom.length > 1 && from === undefined
   const version = from ?? (startsFrom.length === 1 ? startsFrom[0]?.version : undefined)
   const isOther = version !== undefined && version !== declared.version
-  const then = useResource<SetPage>(isOther ? `/config${path}/?version=${version}&limit=1000` : undefined)
+  const then = useSetPage(isOther ? path : undefined, version)
   const isLoaded = !isOther || then.data !== undefined
   const hasDeclared = startsFrom.some(one => one.version === declared.version)
   const choices = hasDeclared ? startsFrom : [{ version: declared.version, groups: [] }, ...startsFrom]

@@ -2,14 +2,13 @@ import { versionText } from '../../../lib/text/version-text.ts'
 import { useAll } from '../../app/list.ts'
 import { useRoute } from '../../app/route.ts'
 import { useStoredDrafts } from '../../data/stored-drafts.ts'
-import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Time } from '../../parts/time.tsx'
 import { pathHref, groupHref } from '../../parts/format-text.ts'
 import { EntryEditor } from './entry-editor.tsx'
 import { History, KeyHistory } from './history.tsx'
 import { type Draft, DRAFT_PREFIX, unsentKeys } from './edits.ts'
-import type { SetPage } from './set-page.ts'
+import { type SetPage, useSetPage } from './set-page.ts'
 import { StepLink, LinkList, GroupLink } from '../../parts/links.tsx'
 import { ListTable } from '../../parts/table.tsx'
 import { overriddenText, processesText } from '../../../core/contract/value-text.ts'
@@ -59,7 +58,7 @@ export function ConfigListPage() {
 }
 
 export function ConfigPage({ path }: { readonly path: string }) {
-  const set = useResource<SetPage>(`/config${path}/?limit=1000`)
+  const set = useSetPage(path)
   const key = useRoute().query.get('key')
   return (
     <>

@@ -2,6 +2,7 @@ import type { EntryDiff } from '../../../core/contract/views.ts'
 import { mergeLines } from '../../../core/diff/merge-lines.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
+import type { EditedRequest } from '../requests/send-request.ts'
 import { isTypedSecret, type TypedText, parseTypedText, typedTextOf } from './typed-value.ts'
 
 /** Unapplied edits by key. Null removes the key. */
@@ -16,6 +17,15 @@ export interface Draft {
   readonly begun: Baseline
   /** Keys whose edits were secrets and were discarded when the page unloaded. */
   readonly dropped: readonly string[]
+  readonly submission?: Submission
+}
+
+/** How the edits are sent. */
+export interface Submission {
+  readonly message?: string
+  readonly idempotencyKey?: string
+  /** The change request that the edits replace. */
+  readonly request?: EditedRequest
 }
 
 export const DRAFT_PREFIX = 'edits'
@@ -90,7 +100,9 @@ export function changesOf(edits: Edits, items: Items): readonly EntryDiff[] {
     const before = items.find(one => one.key === key)?.value
     if (text === null) return before === undefined ? [] : [{ key, op: 'removed', before } as EntryDiff]
     const read = parseTypedText(text)
-    if ('problem' in read || JSON.stringify(read.value) === JSON.stringify(before)) return []
+    if ('problem' in read) return []
+    const isNewlySealed = text.seal === true && !isSealed(before)
+    if (!isNewlySealed && JSON.stringify(read.value) === JSON.stringify(before)) return []
     if (before === undefined) return [{ key, op: 'added', after: read.value } as EntryDiff]
     // A typed secret is always a new value. Only central re-seals an unchanged one.
     return [{ key, op: 'changed', before, after: read.value, resealed: false } as EntryDiff]
@@ -109,22 +121,24 @@ export function mergedEdits(edits: Edits, concurrent: readonly EntryDiff[]): Edi
       const { type } = base
       if (ours.type !== type || theirs.type !== type) return []
       const text = mergeLines(base.text, ours.text, theirs.text)
-      return text === undefined || 'problem' in parseTypedText({ type, text }) ? [] : [[key, { type, text }]]
+      return text === undefined || 'problem' in parseTypedText({ type, text })
+        ? []
+        : [[key, { ...edit, type, text }]]
     }),
   )
 }
 
 /** Returns the edits of some keys, with their baseline. */
-export function partOf({ edits, begun }: Draft, isIncluded: (key: string) => boolean): Draft {
+export function partOf({ edits, begun, ...draft }: Draft, isIncluded: (key: string) => boolean): Draft {
   const part = <Value>(all: Readonly<Record<string, Value>>) =>
     Object.fromEntries(Object.entries(all).filter(([key]) => isIncluded(key)))
-  return { edits: part(edits), begun: part(begun), dropped: [] }
+  return { ...draft, edits: part(edits), begun: part(begun), dropped: [] }
 }
 
-/** Combines two drafts. For a key in both, the second wins. */
+/** Adds the edits of the second draft to the first. For a key in both, the second wins. */
 export function combined(first: Draft, second: Draft): Draft {
   const { edits, begun } = partOf(first, key => !Object.hasOwn(second.edits, key))
-  return { edits: { ...edits, ...second.edits }, begun: { ...begun, ...second.begun }, dropped: [] }
+  return { ...first, edits: { ...edits, ...second.edits }, begun: { ...begun, ...second.begun }, dropped: [] }
 }
 
 /** Returns the text with which the edit of a value starts. */

@@ -1,5 +1,5 @@
 import { type Flag, FLAG_KEY } from '../../../core/manifest/flags/flag.ts'
-import { useState } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
 import { session } from '../../data/session.ts'
 import { useStore } from '../../data/store.ts'
 import { useUnsavedInput } from '../../data/unsaved-input.ts'
@@ -12,11 +12,11 @@ import { getJson } from '../../data/api.ts'
 import { byName, keyHref, namesText, plural, valueText } from '../../parts/format-text.ts'
 import type { SetPage } from './set-page.ts'
 import { DiscardedEdits } from './discarded-edits.tsx'
-import { effectiveEdits, initialText } from './edits.ts'
+import { type Edits, effectiveEdits, initialText } from './edits.ts'
 import { Review } from './review.tsx'
 import { type IsSecret, secretsOf, useSchema } from './secrets.ts'
 import { BaseVersionChoice, useBaseVersion } from './base-version.tsx'
-import { isTypedSecret, type TypedText, typedTextOf } from './typed-value.ts'
+import { isTypedSecret, parseTypedText, type TypedText, typedTextOf } from './typed-value.ts'
 import { useCanEdit, useEdits } from './use-edits.ts'
 import { FlagCard, shownFlag } from './flag-card.tsx'
 import { flagStatus } from '../../../core/contract/flag-status.ts'
@@ -26,6 +26,9 @@ import { turnedOff } from './turned-off.ts'
 import { requestedReview } from './unsent-bar.tsx'
 import { ValueField } from './value-field.tsx'
 
+/** More rows would make typing slow. The filter finds the others. */
+const ROWS_MAX = 1_000
+
 /** Edits several keys together. Nothing is sent before the user has reviewed the impact. */
 export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
   const start = useBaseVersion(declared)
@@ -33,14 +36,12 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
   const found = useSchema(set)
   const schema = found.data?.schema
   const isSecret = secretsOf(set, found)
+  const known = useMemo(() => new Set(set.items.map(({ key }) => key)), [set.items])
   const editing = useEdits(start, isSecret)
   const { edits, edit } = editing
-  const known = set.items.map(({ key }) => key)
-  const added = Object.keys(edits).filter(key => !known.includes(key))
-  const rows = [
-    ...set.items.toSorted((a, b) => byName(a.key, b.key)),
-    ...added.map(key => ({ key, value: undefined })),
-  ]
+  const added = Object.keys(edits).filter(key => !known.has(key))
+  const { shown, filter } = useShownItems(set, edits)
+  const rows = [...shown, ...added.map(key => ({ key, value: undefined }))]
   const canEdit = useCanEdit()
   const isReader = useStore(session)?.role === 'viewer'
   const edited = new Set(declared.edited?.map(({ key }) => key))
@@ -63,6 +64,7 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
       )}
       {declared.edited && <ManifestDifference edited={declared.edited} />}
       <BaseVersionChoice start={start} declared={declared.version} />
+      {filter}
       <ul class="entries">
         {rows.map(({ key, value }) => (
           <Entry
@@ -84,13 +86,13 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
           />
         ))}
       </ul>
-      {set.next !== null && <p class="quiet">Showing the first {set.items.length} keys.</p>}
+      {set.next !== null && <p class="note warn">Only the first {set.items.length} keys are loaded.</p>}
       {canEdit && <DiscardedEdits editing={editing} />}
       {canEdit && (
         <NewKey
-          taken={[...known, ...added]}
+          isTaken={key => known.has(key) || added.includes(key)}
           suggested={namedKeys(schema)}
-          add={key => edit(key, initialText(undefined))}
+          open={key => edit(key, edits[key] ?? initialText(set.items.find(one => one.key === key)?.value))}
         />
       )}
       {hasReview && (
@@ -98,6 +100,27 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
       )}
     </Panel>
   )
+}
+
+/** Returns the rows to show, and the filter of a large ConfigSet. An edited key is always shown. */
+function useShownItems({ items }: SetPage, edits: Edits) {
+  const [text, setText] = useState('')
+  const sorted = useMemo(() => items.toSorted((a, b) => byName(a.key, b.key)), [items])
+  if (items.length <= ROWS_MAX) return { shown: sorted, filter: null }
+  const wanted = text.trim().toLowerCase()
+  const first = new Set(sorted.filter(({ key }) => key.toLowerCase().includes(wanted)).slice(0, ROWS_MAX))
+  const shown = sorted.filter(one => first.has(one) || Object.hasOwn(edits, one.key))
+  const filter = (
+    <p class="fields">
+      <label>
+        Find a key <input type="search" value={text} onInput={event => setText(event.currentTarget.value)} />
+      </label>
+      <span class="quiet" role="status">
+        Showing {shown.length} of {items.length} keys.
+      </span>
+    </p>
+  )
+  return { shown, filter }
 }
 
 /** A removed key has no row, so this note names it. */
@@ -236,6 +259,16 @@ function PlainEntry(props: EntryProps) {
         )}
       </li>
     )
+  const read = parseTypedText(text)
+  // A change request has only the ciphertext.
+  if ('value' in read && isSealed(read.value))
+    return (
+      <li>
+        <EntryName {...props} />
+        <code class="value">sealed</code>
+        <EntryActions {...props} open={() => edit(name, initialText(read.value))} />
+      </li>
+    )
   return (
     <li>
       <EntryName {...props} />
@@ -255,18 +288,21 @@ function PlainEntry(props: EntryProps) {
 }
 
 interface NewKeyProps {
-  readonly taken: readonly string[]
+  readonly isTaken: (key: string) => boolean
   readonly suggested: readonly string[]
-  readonly add: (key: string) => void
+  /** Opens the field of a new or existing key. */
+  readonly open: (key: string) => void
 }
 
-function NewKey({ taken, suggested, add }: NewKeyProps) {
+function NewKey({ isTaken, suggested, open }: NewKeyProps) {
+  const [existing, setExisting] = useState<string>()
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     const form = event.currentTarget as HTMLFormElement
     const key = String(new FormData(form).get('key')).trim()
-    if (key === '' || taken.includes(key)) return
-    add(key)
+    if (key === '') return
+    setExisting(isTaken(key) ? key : undefined)
+    open(key)
     form.reset()
   }
   return (
@@ -275,9 +311,12 @@ function NewKey({ taken, suggested, add }: NewKeyProps) {
         New key <input name="key" list="schema-keys" autocapitalize="off" />
       </label>
       <datalist id="schema-keys">
-        <Options of={suggested.filter(key => !taken.includes(key))} />
+        <Options of={suggested.filter(key => !isTaken(key))} />
       </datalist>
       <button type="submit">Add</button>
+      {existing !== undefined && isTaken(existing) && (
+        <span role="status">{existing} already exists. Edit its value above.</span>
+      )}
     </form>
   )
 }

@@ -1,7 +1,8 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { DiffView, GroupView } from '../../../core/contract/views.ts'
 import { unreplacedWarnings } from '../../../core/contract/preview-warnings.ts'
-import { isLikelySecret, secretKeys } from '../../../core/manifest/detect-secrets.ts'
+import { isSealed } from '../../../lib/sealing/sealed-value.ts'
+import { secretKeys, isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { openPage } from '../../app/route.ts'
 import { send, Problem, problemOf } from '../../data/api.ts'
 import { usePermissionBlocker } from '../../data/session.ts'
@@ -16,8 +17,10 @@ import { layersOf, useAffectedGroups } from '../groups/affected-groups.ts'
 import { type Change, changeCommands } from './change-commands.ts'
 import { ConcurrentChanges } from './concurrent-changes.tsx'
 import { SyntaxWarnings } from './editor/syntax-warnings.tsx'
-import { changesOf, type Edits } from './edits.ts'
+import { changesOf, type Edits, type Submission } from './edits.ts'
 import { Rehearsal } from './rehearsal.tsx'
+import { sendRequest } from '../requests/send-request.ts'
+import { SealChoices, sealingOf, storedValues } from './seal-choices.tsx'
 import type { IsSecret } from './secrets.ts'
 import { parseTypedText } from './typed-value.ts'
 import type { Editing } from './use-edits.ts'
@@ -39,9 +42,10 @@ interface ReviewProps {
 const DEBOUNCE_MS = 500
 
 /** Shows the changes, their impact and a rehearsal before anything is sent. */
-export function Review({ start, edits, editing, isSecret, approvals }: ReviewProps) {
+export function Review({ start, edits, editing, isSecret: isKnownSecret, approvals }: ReviewProps) {
   const { set, from } = start
-  const { forget: done } = editing
+  const { forget: done, submission, setMessage } = editing
+  const { message = '', request } = submission
   const reach = useAffectedGroups(group => layersOf(group).includes(set.path))
   const changes = changesOf(edits, set.items)
   const wrong = Object.entries(edits).find(([, text]) => text !== null && 'problem' in parseTypedText(text))
@@ -57,25 +61,26 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
   const written = Object.fromEntries(
     changes.flatMap(({ key, after }) => (after === undefined ? [] : [[key, after]])),
   )
-  const open = secretKeys(written).filter(key => !isSecret(key))
-  const [sealing, setSealing] = useState<Sealing>('sealNew')
-  const [message, setMessage] = useState('')
+  const likely = secretKeys(written)
   const [isUrgent, setUrgent] = useState(false)
   const body = {
     set: written,
     remove: changes.filter(({ op }) => op === 'removed').map(({ key }) => key),
-    ...(open.length > 0 && { [sealing]: open }),
+    ...sealingOf(edits, Object.keys(written), likely),
   }
-  // A secret would appear in the shell history and the process list.
-  const hasSecret =
-    open.length > 0 ||
-    Object.entries(written).some(([key, value]) => isSecret(key) || isLikelySecret(key, value))
   const { effect, allowJump, choice } = useJumpChoice(
     start,
     reach.groups,
     wrong === undefined ? body : undefined,
   )
-  const command = hasSecret ? {} : changeCommands(set.path, body, from, message.trim(), isUrgent, allowJump)
+  const willSeal = sealPredicate(start, edits, effect, likely, isKnownSecret)
+  const isSecret: IsSecret = key => isKnownSecret(key) || willSeal(key)
+  // A secret would appear in the shell history and the process list.
+  const hasSecret = Object.entries(written).some(
+    ([key, value]) => isSecret(key) || isLikelySecret(key, value) || edits[key]?.seal !== undefined,
+  )
+  const command =
+    hasSecret || request ? {} : changeCommands(set.path, body, from, message.trim(), isUrgent, allowJump)
   useReportedProblem(set.path, disabledReason, effect)
   return (
     <section class="review">
@@ -83,12 +88,10 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
       <EntryChanges changes={changes} isSecret={isSecret} />
       <WhitespaceWarning values={body.set} />
       <ConcurrentChanges changes={concurrentChanges} isSecret={isSecret} editing={editing} />
-      {open.length > 0 && <SealChoice open={open} sealing={sealing} setSealing={setSealing} />}
+      <SealChoices {...{ set, edits, changes, likely, willSeal }} edit={editing.edit} />
       <p>{isUrgent ? URGENT_EFFECT : reach.text}</p>
-      {approvals > 0 && (
-        <p>This path needs {plural(approvals, 'approval')}. Select Request to start a review.</p>
-      )}
-      {approvals === 0 && <UrgentChoice {...{ isUrgent, setUrgent }} />}
+      <RequestNote {...{ approvals, request }} />
+      {approvals === 0 && !request && <UrgentChoice {...{ isUrgent, setUrgent }} />}
       <MessageField {...{ message, setMessage }} isRequired={isUrgent} />
       <div class="actions">
         <ApplyAction
@@ -97,19 +100,14 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
           count={changes.length}
           message={message.trim()}
           effect={reach.text}
-          disabledReason={
-            disabledReason ?? (approvals > 0 ? 'this path requires an approved change request' : undefined)
-          }
+          disabledReason={disabledReason ?? whyNotApplicable(approvals, submission)}
           command={command.apply}
         />
         <RequestAction
-          {...{ start, allowJump }}
+          {...{ start, allowJump, submission, disabledReason, done }}
           change={body}
           count={changes.length}
-          title={message.trim()}
-          disabledReason={disabledReason}
           command={command.request}
-          done={done}
         />
         {reach.groups.length > 0 && wrong === undefined && <Rehearsal set={set} change={body} />}
         <button type="button" onClick={() => editing.discard(Object.keys(editing.edits))}>
@@ -121,6 +119,45 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
       {wrong === undefined && <EditEffect found={effect} isSecret={isSecret} />}
     </section>
   )
+}
+
+/** The user's choice decides, and then central's preview. It knows about copies and `kube-sync`. */
+function sealPredicate(
+  { set }: BaseVersion,
+  edits: Edits,
+  effect: EditEffectResult,
+  likely: readonly string[],
+  isSecret: IsSecret,
+): IsSecret {
+  const stored =
+    effect === undefined || effect instanceof Problem ? undefined : storedValues(effect, set.path)
+  const isNewSecret = (key: string): boolean =>
+    likely.includes(key) && !set.items.some(one => one.key === key)
+  return key =>
+    edits[key]?.seal ?? (stored?.has(key) ? isSealed(stored.get(key)) : isSecret(key) || isNewSecret(key))
+}
+
+function whyNotApplicable(approvals: number, { request }: Submission): string | undefined {
+  if (request !== undefined) return 'these changes belong to a change request'
+  return approvals > 0 ? 'this path requires an approved change request' : undefined
+}
+
+function RequestNote({
+  approvals,
+  request,
+}: {
+  readonly approvals: number
+  readonly request: Submission['request']
+}) {
+  if (request !== undefined)
+    return (
+      <p>
+        You are editing <a href={`/requests/${request.id}`}>a change request</a>. Select Update to submit it
+        again.
+      </p>
+    )
+  if (approvals === 0) return null
+  return <p>This path needs {plural(approvals, 'approval')}. Select Request to start a review.</p>
 }
 
 /** Takes the focus when the user asks for the review. */
@@ -154,7 +191,7 @@ function useReportedProblem(path: string, blocker: string | undefined, effect: E
 export const URGENT_EFFECT =
   'This change goes to all nodes at once. It does not wait for group order, soak times, windows or waves. A rejection still rolls it back.'
 
-interface ApplyActionProps extends Omit<RequestActionProps, 'title'> {
+interface ApplyActionProps extends Omit<RequestActionProps, 'submission'> {
   readonly message: string
   readonly effect: string
   readonly isUrgent: boolean
@@ -225,33 +262,6 @@ function UrgentChoice({ isUrgent, setUrgent }: UrgentChoiceProps) {
   )
 }
 
-/** The field of the edit that lists the likely secrets. */
-type Sealing = 'sealNew' | 'seal' | 'unseal'
-
-interface SealChoiceProps {
-  /** Keys whose new values look like secrets. */
-  readonly open: readonly string[]
-  readonly sealing: Sealing
-  readonly setSealing: (sealing: Sealing) => void
-}
-
-function SealChoice({ open, sealing, setSealing }: SealChoiceProps) {
-  return (
-    <p>
-      <label>
-        Possible secrets: {namesText(open)}{' '}
-        <select value={sealing} onChange={event => setSealing(event.currentTarget.value as Sealing)}>
-          <option value="sealNew">Seal new keys</option>
-          <option value="seal">Seal all</option>
-          <option value="unseal">Do not seal</option>
-        </select>
-      </label>{' '}
-      Central stores sealed values encrypted, and processes receive them decrypted. If kube-sync delivers this
-      path, only Seal all takes effect.
-    </p>
-  )
-}
-
 function MessageField({
   message,
   setMessage,
@@ -280,7 +290,7 @@ interface RequestActionProps {
   readonly change: Change
   readonly allowJump: readonly string[]
   readonly count: number
-  readonly title: string
+  readonly submission: Submission
   readonly disabledReason: string | undefined
   readonly command: string | undefined
   readonly done: () => void
@@ -291,34 +301,31 @@ function RequestAction({
   change,
   allowJump,
   count,
-  title,
+  submission: { message = '', idempotencyKey, request },
   disabledReason,
   command,
   done,
 }: RequestActionProps) {
-  const requested = { path: set.path, ...change, ...(from !== undefined && { from }) }
+  const requested = { path: set.path, ...change, from, ifVersion: set.version }
+  const body = { changes: [requested], title: message.trim() }
   return (
     <Action
-      verb="request"
-      object={`${plural(count, 'change')} to ${set.path}`}
+      verb={request ? 'update' : 'request'}
+      object={`${request ? 'the request with ' : ''}${plural(count, 'change')} to ${set.path}`}
       disabledReason={disabledReason}
       effect={
         <>
           <p>
             This submits a change request for review. Nothing changes until the request is approved and
-            published.
+            published. {request && 'It loses its earlier approvals.'}
           </p>
           <ValueWarnings values={change.set} />
         </>
       }
       command={command}
-      act={async () => {
-        const { id } = await send<{ readonly id: string }>('POST', `/requests${jumpSearch(allowJump)}`, {
-          body: { changes: [requested], submit: true, ...(title !== '' && { title }) },
-        })
-        done()
-        openPage(`/requests/${id}`)
-      }}
+      act={() =>
+        sendRequest({ search: jumpSearch(allowJump), body, idempotencyKey, replaces: request, done })
+      }
     />
   )
 }

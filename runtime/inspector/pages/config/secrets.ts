@@ -21,10 +21,14 @@ export function secretsOf({ items, rules }: SetPage, found: SchemaResource): IsS
     if (rules?.schema === undefined) return false
     // Central also ignores a deleted schema.
     if (found.data === undefined) return found.problem?.status !== 404
-    try {
-      return annotationsOf(found.data.schema, key).isEncrypted
-    } catch {
-      return true
-    }
+    return isSealedBy(found.data.schema, key)
+  }
+}
+
+export function isSealedBy(schema: Schema, key: string): boolean {
+  try {
+    return annotationsOf(schema, key).isEncrypted
+  } catch {
+    return true
   }
 }

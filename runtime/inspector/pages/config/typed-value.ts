@@ -1,11 +1,16 @@
 import { isSecretName, isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { inferValue } from '../../../core/manifest/infer-value.ts'
 import { hasEachKeyOnce } from '../../../core/manifest/read-json.ts'
+import { syntaxOf } from './editor/syntax.ts'
 
 /** A value being typed: its text and its type. */
 export interface TypedText {
   readonly type: ValueType
   readonly text: string
+  /** The user's choice. Without one, central seals what looks like a new secret. */
+  readonly seal?: boolean
+  /** Whether `auto` keeps the text as it is. `inContextOf` sets it. */
+  readonly isVerbatim?: boolean
 }
 
 /** `auto` infers the type from the text, as the CLI does. */
@@ -19,8 +24,17 @@ export function typedTextOf(value: unknown): TypedText {
   return { type: 'JSON', text: JSON.stringify(value, null, 2) }
 }
 
+/** A file stays text, as in the CLI. So does a secret, because its mask would hide lost quotes or a changed type. */
+export function inContextOf<Text extends TypedText>(name: string, typed: Text, isSecret: boolean): Text {
+  const { type, text, seal } = typed
+  if (type !== 'auto') return typed
+  const isHidden = isSecret || seal === true || isLikelySecret(name, text)
+  return { ...typed, isVerbatim: syntaxOf(name) !== undefined || (isHidden && !/^\s*[[{]/.test(text)) }
+}
+
 /** Whether the value looks like a secret or will, so that it is hidden from the first character. */
-export function isTypedSecret(name: string, { type, text }: TypedText): boolean {
+export function isTypedSecret(name: string, { type, text, seal }: TypedText): boolean {
+  if (seal === true) return true
   const read = parseTypedText({ type, text })
   if ((type === 'JSON' || type === 'auto') && 'value' in read && isLikelySecret(name, read.value)) return true
   return (
@@ -33,9 +47,10 @@ export function isTypedSecret(name: string, { type, text }: TypedText): boolean 
 export function parseTypedText({
   type,
   text,
+  isVerbatim = false,
 }: TypedText): { readonly value: unknown } | { readonly problem: string } {
-  if (type === 'auto') return inferValue(text)
-  if (type === 'text') return { value: text }
+  if (type === 'auto' && !isVerbatim) return inferValue(text)
+  if (type === 'auto' || type === 'text') return { value: text }
   if (type === 'true or false')
     return text === 'true' || text === 'false'
       ? { value: text === 'true' }

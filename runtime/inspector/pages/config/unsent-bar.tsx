@@ -1,11 +1,11 @@
 import '../../styles/changes.css'
-import { Fragment } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { currentRoute, navigate } from '../../app/route.ts'
 import { createStore, useStore } from '../../data/store.ts'
-import { useStoredDrafts } from '../../data/stored-drafts.ts'
+import { useResource } from '../../data/resource.ts'
+import { useStoredDraft, useStoredDrafts } from '../../data/stored-drafts.ts'
 import { namesText, pathHref, plural } from '../../parts/format-text.ts'
-import { type Draft, DRAFT_PREFIX, unsentKeys } from './edits.ts'
+import { type Draft, DRAFT_PREFIX, draftName, unsentKeys } from './edits.ts'
 
 /** Further ConfigSets are only counted, so that the bar stays small on a phone. */
 const SETS_MAX = 2
@@ -31,26 +31,8 @@ export function UnsentBar() {
   if (sets.length === 0) return null
   return (
     <aside ref={bar} class="unsent-bar" aria-label="Unsent changes" aria-live="polite">
-      {sets.slice(0, SETS_MAX).map(({ path, count, dropped }) => (
-        <Fragment key={path}>
-          <p>
-            <strong>{count > 0 ? plural(count, 'unsent change') : 'Discarded edit'}</strong> in{' '}
-            <code>{path}</code>
-            {problem?.path === path && <span class="bad">{problem.text}</span>}
-            {dropped.length > 0 && (
-              <span class="warn">The reload discarded your edit of {namesText(dropped, 3)}.</span>
-            )}
-          </p>
-          <a
-            class="button"
-            href={pathHref(path)}
-            aria-label={`Review ${path}`}
-            data-now
-            onClick={event => count > 0 && openReview(event, path)}
-          >
-            Review
-          </a>
-        </Fragment>
+      {sets.slice(0, SETS_MAX).map(set => (
+        <UnsentSet key={set.path} {...set} problem={problem?.path === set.path ? problem.text : undefined} />
       ))}
       {sets.length > SETS_MAX && (
         <p>
@@ -58,6 +40,47 @@ export function UnsentBar() {
         </p>
       )}
     </aside>
+  )
+}
+
+interface UnsentSetProps extends Pick<Draft, 'dropped'> {
+  readonly path: string
+  readonly count: number
+  readonly problem: string | undefined
+}
+
+function UnsentSet({ path, count, dropped, problem }: UnsentSetProps) {
+  const [, keep] = useStoredDraft<Draft>(draftName(path))
+  const status = useResource(`/config${path}/?limit=1`, { spansAllHistory: true }).problem?.status
+  // Without its ConfigSet, an edit has no review in which to discard it.
+  const isGone = status === 404 || status === 403
+  const text = isGone ? 'This ConfigSet was deleted, or you may no longer view it.' : problem
+  return (
+    <>
+      <p>
+        <strong>{count > 0 ? plural(count, 'unsent change') : 'Discarded edit'}</strong> in{' '}
+        <code>{path}</code>
+        {text !== undefined && <span class="bad">{text}</span>}
+        {dropped.length > 0 && (
+          <span class="warn">The reload discarded your edit of {namesText(dropped, 3)}.</span>
+        )}
+      </p>
+      {isGone ? (
+        <button type="button" aria-label={`Discard the edits of ${path}`} onClick={() => keep(undefined)}>
+          Discard
+        </button>
+      ) : (
+        <a
+          class="button"
+          href={pathHref(path)}
+          aria-label={`Review ${path}`}
+          data-now
+          onClick={event => count > 0 && openReview(event, path)}
+        >
+          Review
+        </a>
+      )}
+    </>
   )
 }
 

@@ -13,11 +13,13 @@ import {
   partOf,
   type Draft,
   type Edits,
+  type Submission,
   unsentKeys,
   withoutSecrets,
 } from './edits.ts'
 import type { IsSecret } from './secrets.ts'
-import type { TypedText } from './typed-value.ts'
+import { newIdempotencyKey } from '../requests/send-request.ts'
+import { inContextOf, type TypedText } from './typed-value.ts'
 import type { BaseVersion } from './base-version.tsx'
 
 export interface Editing {
@@ -26,7 +28,9 @@ export interface Editing {
   readonly dropped: Draft['dropped']
   /** Concurrent changes to the edited keys. */
   readonly concurrentChanges: readonly EntryDiff[]
-  /** Undefined ends the key's edit. */
+  readonly submission: Submission
+  setMessage(message: string): void
+  /** Undefined ends the key's edit. A new text keeps the choice to seal it. */
   edit(key: string, text: TypedText | null | undefined): void
   /** Sets these edits, and accepts the current values of their keys as the baseline. */
   rebase(edits: Edits): void
@@ -62,13 +66,20 @@ export function useEdits({ set: { path, items }, from, isLoaded }: BaseVersion, 
   const [kept = NONE, keep] = useStoredDraft<Draft>(draftName(path))
   const [discarded = NONE, keepDiscarded] = useStoredDraft<Draft>(`discarded${path}`)
   const current = usePointInTime().seq === undefined ? kept : NONE
-  const { edits, begun: stored, dropped } = current
+  const { begun: stored, dropped, submission = {} } = current
+  const edits: Edits = Object.fromEntries(
+    Object.entries(current.edits).map(([key, text]) => [key, text && inContextOf(key, text, isSecret(key))]),
+  )
   // JSON omits undefined, which marks a key that did not exist.
   const baseline = Object.fromEntries(
     Object.keys(edits).map(key => [key, Object.hasOwn(stored, key) ? stored[key] : undefined]),
   )
-  const set = (next: Pick<Draft, 'edits' | 'begun'>): void => {
-    const draft = { ...next, dropped: dropped.filter(key => !Object.hasOwn(next.edits, key)) }
+  const set = (next: Pick<Draft, 'edits' | 'begun'>, changed: Submission = {}): void => {
+    const draft = {
+      ...next,
+      dropped: dropped.filter(key => !Object.hasOwn(next.edits, key)),
+      submission: { idempotencyKey: newIdempotencyKey(), ...submission, ...changed },
+    }
     keep(Object.keys(next.edits).length === 0 ? undefined : draft, withoutSecrets(draft, isSecret))
   }
   // The entries shown before the user chose another base version.
@@ -84,20 +95,27 @@ export function useEdits({ set: { path, items }, from, isLoaded }: BaseVersion, 
   const setDiscarded = (draft: Draft): void =>
     keepDiscarded(Object.keys(draft.edits).length === 0 ? undefined : draft, withoutSecrets(draft, isSecret))
   // A field that was only opened must not replace a discarded edit.
+  const isTouched = (key: string): boolean =>
+    edits[key]?.seal !== undefined || edits[key]?.text !== initialText(baseline[key]).text
   const touched = (keys: readonly string[]): Draft =>
-    partOf(current, key => keys.includes(key) && edits[key]?.text !== initialText(baseline[key]).text)
+    partOf(current, key => keys.includes(key) && isTouched(key))
   useUnloadPrompt(withoutSecrets(touched(Object.keys(edits)), isSecret).dropped.length > 0)
   return {
     edits,
     unsent: unsentKeys(current),
     dropped,
     concurrentChanges: isLoaded ? changedSince(baseline, items) : [],
+    submission,
+    setMessage: message => set(current, { message }),
     edit(key, text) {
       const { [key]: _, ...others } = edits
       const { [key]: seen, ...seenOfOthers } = baseline
       if (text === undefined) return set({ edits: others, begun: seenOfOthers })
       const before = Object.hasOwn(baseline, key) ? seen : currentValueOf(key)
-      set({ edits: { ...edits, [key]: text }, begun: { ...seenOfOthers, [key]: before } })
+      set({
+        edits: { ...edits, [key]: text && { ...edits[key], ...text } },
+        begun: { ...seenOfOthers, [key]: before },
+      })
     },
     rebase(next) {
       const seen = Object.fromEntries(Object.keys(next).map(key => [key, currentValueOf(key)]))

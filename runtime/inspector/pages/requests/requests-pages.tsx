@@ -16,8 +16,9 @@ import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Age, Time } from '../../parts/time.tsx'
 import { Rehearsal } from '../config/rehearsal.tsx'
-import type { SetPage } from '../config/set-page.ts'
+import { useSetPage } from '../config/set-page.ts'
 import { layersOf, useAffectedGroups } from '../groups/affected-groups.ts'
+import { EditRequest, RequestedChange } from './requested-edits.tsx'
 import { GroupEffects } from '../../parts/group-effects.tsx'
 
 export function RequestsPage() {
@@ -122,7 +123,9 @@ export function RequestPage({ id }: { readonly id: string }) {
               This request was published, and <a href={`/jobs/${found.undoneBy}`}>a later job</a> undid it.
             </p>
           )}
-          {found.reason !== undefined && <p class="note warn">{found.reason}</p>}
+          {found.reason !== undefined && found.reason !== found.decisions?.at(-1)?.reason && (
+            <p class="note warn">{found.reason}</p>
+          )}
           {found.allowJump !== undefined && (
             <p class="note warn">This request allows a jump in the size of {found.allowJump.join(', ')}.</p>
           )}
@@ -132,7 +135,13 @@ export function RequestPage({ id }: { readonly id: string }) {
               {pointer} {message}
             </p>
           ))}
-          <LiveOnly>{isOpen(found) && found.plan.digest !== null && <Effect request={found} />}</LiveOnly>
+          <LiveOnly>
+            {isOpen(found) && found.plan.digest !== null ? (
+              <Effect request={found} />
+            ) : (
+              <Content request={found} />
+            )}
+          </LiveOnly>
           {found.evidence !== undefined && (
             <Panel title="Where the values ran">
               <Evidence evidence={found.evidence} />
@@ -157,8 +166,7 @@ function Effect({ request }: { readonly request: RequestView }) {
   )
   const reach = useAffectedByRequest(request)
   const [only] = request.changes.length === 1 ? request.changes : []
-  const version = only?.from === undefined ? '' : `&version=${only.from}`
-  const set = useResource<SetPage>(only && `/config${only.path}/?limit=1000${version}`)
+  const set = useSetPage(only?.path, only?.from)
   return (
     <Panel title="Changes">
       <Loaded of={diff}>
@@ -177,14 +185,23 @@ function Effect({ request }: { readonly request: RequestView }) {
           </WithWarnings>
         )}
       </Loaded>
-      {request.documents !== undefined && (
-        <details open>
-          <summary>Manifests</summary>
-          <Manifests text={request.documents} />
-        </details>
-      )}
+      {request.documents !== undefined && <Manifests text={request.documents} />}
       <p>{reach}</p>
       {only !== undefined && set.data !== undefined && <Rehearsal set={set.data} change={only} />}
+    </Panel>
+  )
+}
+
+/** Shows what a closed or invalid request asked for. */
+function Content({ request }: { readonly request: RequestView }) {
+  const { changes, documents } = request
+  if (changes.length === 0 && documents === undefined) return null
+  return (
+    <Panel title="Changes">
+      {changes.map(change => (
+        <RequestedChange key={change.path} {...{ request, change }} />
+      ))}
+      {documents !== undefined && <Manifests text={documents} />}
     </Panel>
   )
 }
@@ -192,11 +209,17 @@ function Effect({ request }: { readonly request: RequestView }) {
 function Manifests({ text }: { readonly text: string }) {
   const redacted = useMemo(() => redactText(text), [text])
   const whole = <pre class="manifests">{text}</pre>
-  if (redacted === text) return whole
   return (
-    <Redacted name="secrets in the manifests" placeholder={<pre class="manifests">{redacted}</pre>}>
-      {whole}
-    </Redacted>
+    <details open>
+      <summary>Manifests</summary>
+      {redacted === text ? (
+        whole
+      ) : (
+        <Redacted name="secrets in the manifests" placeholder={<pre class="manifests">{redacted}</pre>}>
+          {whole}
+        </Redacted>
+      )}
+    </details>
   )
 }
 
@@ -206,16 +229,25 @@ function useAffectedByRequest({ base }: RequestView): string {
   ).text
 }
 
-function Approvals({ request: { approvals, needed } }: { readonly request: RequestView }) {
+function Approvals({ request: { approvals, needed, decisions = [] } }: { readonly request: RequestView }) {
+  // An approval from before an upgrade has no decision.
+  const unlisted = approvals.filter(({ by, at }) => !decisions.some(one => one.by === by && one.at === at))
+  const all: typeof decisions = [
+    ...unlisted.map(({ by, at }) => ({ outcome: 'approved' as const, by, at })),
+    ...decisions,
+  ]
   return (
     <Panel title="Approvals">
       <p>
         {approvals.length} of {needed}
       </p>
       <ul class="plain">
-        {approvals.map(({ by, at }) => (
-          <li key={by}>
-            <Status is="approved" /> {by} <Time at={at} />
+        {all.map(({ outcome, by, at, reason }) => (
+          <li key={`${outcome} ${by} ${at}`}>
+            <Status is={outcome} /> {by} <Time at={at} /> {reason !== undefined && <q>{reason}</q>}{' '}
+            {outcome === 'approved' && !approvals.some(one => one.by === by && one.at === at) && (
+              <span class="quiet">no longer counts</span>
+            )}
           </li>
         ))}
       </ul>
@@ -263,6 +295,7 @@ function Steps({ request }: { readonly request: RequestView }) {
             effect="The request goes to the Namespace’s publishers for review."
           />
         )}
+        <EditRequest request={request} />
         <Action
           {...step('approve', { ...reasonBody, review }, ` --review ${review}${quoted}`)}
           disabledReason={disabledReason.approve ?? unreviewed}

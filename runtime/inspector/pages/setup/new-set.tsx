@@ -1,15 +1,14 @@
-import { useState } from 'preact/hooks'
 import { secretKeys } from '../../../core/manifest/detect-secrets.ts'
 import type { Page } from '../../../core/contract/views.ts'
-import { send } from '../../data/api.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
 import { useResource } from '../../data/resource.ts'
 import { usePermissionBlocker } from '../../data/session.ts'
 import { Field } from '../../parts/form.tsx'
-import { namesText, pathHref, plural } from '../../parts/format-text.ts'
-import { isTypedSecret, type TypedText, parseTypedText } from '../config/typed-value.ts'
+import { pathHref, plural } from '../../parts/format-text.ts'
+import { isSealedBy } from '../config/secrets.ts'
+import { inContextOf, isTypedSecret, type TypedText, parseTypedText } from '../config/typed-value.ts'
 import { ResourceForm } from './resource-form.tsx'
-import { type Declared, documentOf } from './documents.ts'
+import { documentOf } from './documents.ts'
 import { ONE_LINE_HINT, submitOnEnter } from '../config/editor/text-input.tsx'
 import { syntaxOf } from '../config/editor/syntax.ts'
 import { WhitespaceNotice } from '../config/whitespace.tsx'
@@ -46,25 +45,23 @@ export function NewSet() {
     keep(next, { ...next, rows })
   }
   const path = draft.path.trim()
-  const schema = useSchemaOfNewSet(path)
-  const rows = draft.rows.filter(({ key, text }) => key !== '' || text !== '')
+  const { schema, isKnown } = useSchemaOfNewSet(path)
+  const isRequired = ({ key }: Row): boolean => schema !== undefined && isSealedBy(schema, key.trim())
+  const all = draft.rows.map(row => inContextOf(row.key.trim(), row, isRequired(row)))
+  const rows = all.filter(({ key, text }) => key !== '' || text !== '')
   const entries = rows.flatMap(row => {
     const read = parseTypedText(row)
     return 'problem' in read || row.key.trim() === '' ? [] : [[row.key.trim(), read.value] as const]
   })
   const values = Object.fromEntries(entries)
-  const secrets = secretKeys(values)
-  const [isSealing, setSealing] = useState(true)
-  const seal = async (): Promise<Declared> => {
-    const body = { path, entries: Object.fromEntries(entries.filter(([key]) => secrets.includes(key))) }
-    const sealed = await send<{ readonly entries: object }>('POST', '/seal/values', { body })
-    return documentOf('ConfigSet', { path }, { entries: { ...values, ...sealed.entries } })
-  }
+  const likely = secretKeys(values)
+  const willSeal = (row: Row): boolean => isRequired(row) || (row.seal ?? likely.includes(row.key.trim()))
+  const sealed = rows.filter(willSeal).map(({ key }) => key.trim())
   const denied = usePermissionBlocker(`configset${path.startsWith('/') ? path : '/'}`)
   return (
     <ResourceForm
       document={documentOf('ConfigSet', { path }, { entries: values })}
-      seal={isSealing && secrets.length > 0 ? seal : undefined}
+      sealed={sealed.length > 0 || !isKnown ? sealed : undefined}
       href={pathHref(path)}
       apiPath={`/config${path.split('/').map(encodeURIComponent).join('/')}/?limit=1`}
       denied={denied}
@@ -76,11 +73,13 @@ export function NewSet() {
       <fieldset>
         <legend>Values</legend>
         <small>{ONE_LINE_HINT}</small>
-        {draft.rows.map((row, at) => (
+        {all.map((row, at) => (
           <EntryRow
             key={at}
             row={row}
             number={at + 1}
+            willSeal={willSeal(row)}
+            mustSeal={isRequired(row)}
             hints={hintsOf(schema, row.key.trim())}
             edit={next => change({ rows: draft.rows.with(at, next) })}
             remove={() => change({ rows: draft.rows.toSpliced(at, 1) })}
@@ -92,24 +91,14 @@ export function NewSet() {
           </button>
         </div>
       </fieldset>
-      {secrets.length > 0 && (
-        <label>
-          <input
-            type="checkbox"
-            checked={isSealing}
-            onChange={event => setSealing(event.currentTarget.checked)}
-          />{' '}
-          Seal the possible secrets: {namesText(secrets)}
-        </label>
-      )}
     </ResourceForm>
   )
 }
 
 /** Central reports a schema only for a ConfigSet that exists. This one provides hints, and the review validates. */
-function useSchemaOfNewSet(path: string): Schema | undefined {
-  const all = useAll<NamespaceSpec & { readonly path: string }>('/namespaces').data?.items ?? []
-  const around = all
+function useSchemaOfNewSet(path: string): { readonly schema: Schema | undefined; readonly isKnown: boolean } {
+  const namespaces = useAll<NamespaceSpec & { readonly path: string }>('/namespaces').data?.items
+  const around = (namespaces ?? [])
     .filter(one => `${path}/`.startsWith(`${one.path}/`))
     .toSorted((a, b) => b.path.length - a.path.length)
   const inherited = around.slice(0, around.findIndex(({ inherit }) => inherit === false) + 1 || undefined)
@@ -117,7 +106,8 @@ function useSchemaOfNewSet(path: string): Schema | undefined {
     inherited.map(spec => ({ path: spec.path, spec })),
     path,
   )
-  return useResource<{ readonly schema: Schema }>(at && `/schemas${at}`).data?.schema
+  const schema = useResource<{ readonly schema: Schema }>(at && `/schemas${at}`).data?.schema
+  return { schema, isKnown: namespaces !== undefined && (at === undefined || schema !== undefined) }
 }
 
 function hasSecret(row: Row): boolean {
@@ -143,12 +133,24 @@ function problemIn(rows: readonly Row[]): string | undefined {
 interface EntryRowProps {
   readonly row: Row
   readonly number: number
+  readonly willSeal: boolean
+  /** Whether the Schema seals the key. */
+  readonly mustSeal: boolean
   readonly hints: EntryHints
   readonly edit: (row: Row) => void
   readonly remove: () => void
 }
 
-function EntryRow({ row, number, hints: { description, choices }, edit, remove }: EntryRowProps) {
+function EntryRow({
+  row,
+  number,
+  willSeal,
+  mustSeal,
+  hints: { description, choices },
+  edit,
+  remove,
+}: EntryRowProps) {
+  const isMasked = willSeal || hasSecret(row)
   const isOneLine = row.type !== 'JSON' && syntaxOf(row.key) === undefined && !row.text.includes('\n')
   return (
     <div class="form-entry">
@@ -161,7 +163,7 @@ function EntryRow({ row, number, hints: { description, choices }, edit, remove }
         value={row.key}
         onInput={event => edit({ ...row, key: event.currentTarget.value })}
       />
-      {choices !== undefined && !hasSecret(row) ? (
+      {choices !== undefined && !isMasked ? (
         <ChoiceSelect
           label={`Value ${number}`}
           text={row}
@@ -173,7 +175,7 @@ function EntryRow({ row, number, hints: { description, choices }, edit, remove }
           <textarea
             aria-label={`Value ${number}`}
             placeholder={row.isDropped === true ? 'not saved: enter it again' : 'value'}
-            class={hasSecret(row) ? 'covered' : undefined}
+            class={isMasked ? 'covered' : undefined}
             autocomplete="off"
             spellcheck={false}
             autocapitalize="off"
@@ -190,6 +192,16 @@ function EntryRow({ row, number, hints: { description, choices }, edit, remove }
       <button type="button" aria-label={`Remove key ${number}`} onClick={remove}>
         Remove
       </button>
+      <label>
+        <input
+          type="checkbox"
+          aria-label={`Seal value ${number}`}
+          checked={willSeal}
+          disabled={mustSeal}
+          onChange={event => edit({ ...row, seal: event.currentTarget.checked })}
+        />{' '}
+        Seal{mustSeal && ', as the Schema requires'}
+      </label>
       {description !== undefined && <small>{description}</small>}
       <WhitespaceNotice name={row.key} text={row} trim={text => edit({ ...row, text })} />
     </div>

@@ -1,12 +1,13 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { DiffView } from '../../../core/contract/views.ts'
-import type { JobView } from '../../../core/contract/views.ts'
 import { navigate } from '../../app/route.ts'
 import { getJson, Problem, send } from '../../data/api.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Field, Form, SecretText } from '../../parts/form.tsx'
 import { plural } from '../../parts/format-text.ts'
+import { newIdempotencyKey, sendRequest } from '../requests/send-request.ts'
+import { sealedDocument, withStoredSeals } from './sealed-document.ts'
 import { fieldChanges, redactedDocument, type Declared } from './documents.ts'
 import type { Base } from './use-edit.tsx'
 import { WithWarnings } from '../../parts/findings.tsx'
@@ -17,8 +18,11 @@ const COLLAPSE_ABOVE_CHARACTERS = 600
 
 interface ResourceFormProps {
   readonly document: Declared
-  /** Returns the document to review and send instead, with its secrets sealed. */
-  readonly seal?: (() => Promise<Declared>) | undefined
+  /**
+   * The keys of a ConfigSet to seal before the review. If set, the manifest is shown only after the review, with the
+   * ciphertext of these keys and of those that a Schema seals.
+   */
+  readonly sealed?: readonly string[] | undefined
   /** The document as typed. It is sent instead, so that errors cite its lines. */
   readonly yaml?: string
   /** The declaration to replace. Without it, the resource must be new. */
@@ -47,13 +51,24 @@ export function ResourceForm({
   children,
   ...props
 }: ResourceFormProps & { readonly children: ComponentChildren }) {
-  const { form, review } = useReview(props, children)
+  const { form, review, reviewed } = useReview(props, children)
+  const manifest =
+    props.sealed === undefined
+      ? props.document
+      : reviewed && withStoredSeals(reviewed.document, reviewed.diff)
   return (
     <div class="making">
       {form}
       <div>
         {review}
-        <AsYaml document={props.document} />
+        <section aria-label="Manifest">
+          <h2>Manifest</h2>
+          {manifest === undefined ? (
+            <p class="quiet">Select Review to get the manifest, with its secrets sealed.</p>
+          ) : (
+            <AsYaml document={manifest} />
+          )}
+        </section>
       </div>
     </div>
   )
@@ -62,7 +77,7 @@ export function ResourceForm({
 /** Returns a form with the button Review, and the review that follows. Only a reviewed document can be applied. */
 export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
   const { document, yaml, base, denied } = props
-  const of = JSON.stringify([document, yaml, base?.specDigest, props.seal !== undefined])
+  const of = JSON.stringify([document, yaml, base?.specDigest, props.sealed])
   const [last, setReviewed] = useState<Reviewed>()
   const reviewed = last?.of === of ? last : undefined
   const isSame = base !== undefined && fieldChanges(base.document, document).length === 0
@@ -70,7 +85,7 @@ export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
   const discard = base === undefined || isSame || yaml !== undefined ? undefined : props.done
   const review = async (): Promise<void> => {
     await assertNameIsFree(props)
-    const sent = { ...props, document: (await props.seal?.()) ?? document }
+    const sent = { ...props, document: await sealedDocument(document, props.sealed) }
     try {
       const { diff } = await sendApply<{ readonly diff: DiffView }>(sent, { dryRun: 'true' })
       setReviewed({ of, document: sent.document, diff, needsRequest: false })
@@ -84,6 +99,7 @@ export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
     }
   }
   return {
+    reviewed,
     form: (
       <Form
         label="Review"
@@ -117,15 +133,15 @@ function sendApply<Answer>(
 function Review(props: ResourceFormProps & Reviewed) {
   const { document, yaml, base, href, effect, missingInput, done, diff, needsRequest } = props
   const [message, setMessage] = useState('')
+  const [idempotencyKey] = useState(newIdempotencyKey)
   const apply = async (): Promise<void> => {
     // An apply overwrites an existing resource, and another user may have taken the name since the review.
     await assertNameIsFree(props)
-    const body = { title: message, documents: yaml ?? [document], ifSpec: base?.specDigest, submit: true }
-    const { id } = needsRequest
-      ? await send<JobView>('POST', '/requests?keepEdits=false', { body })
-      : await sendApply<JobView>(props, {}, message)
+    const body = { title: message, documents: yaml ?? [document], ifSpec: base?.specDigest }
+    if (needsRequest) return sendRequest({ search: '?keepEdits=false', body, idempotencyKey, done })
+    await sendApply(props, {}, message)
     done()
-    navigate(needsRequest ? `/requests/${id}` : href)
+    navigate(href)
     window.scrollTo(0, 0)
   }
   return (
@@ -193,12 +209,11 @@ function AsYaml({ document }: { readonly document: Declared }) {
   // Quote strings such as `yes` and `0644`, as `konor apply` requires.
   const toYaml = (one: Declared): string => yaml?.yamlText(one) ?? JSON.stringify(one, null, 2)
   return (
-    <section aria-label="Manifest">
-      <h2>Manifest</h2>
+    <>
       <SecretText name="the YAML" text={toYaml(document)} redacted={toYaml(redactedDocument(document))} />
       <p class="quiet">
         You can also save this YAML to a file and run <code>konor apply -f FILE</code>.
       </p>
-    </section>
+    </>
   )
 }
