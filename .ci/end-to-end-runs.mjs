@@ -85,6 +85,7 @@ const TESTS = [
     'deployments',
     'environments',
     'flags',
+    'confirmations',
     'platform',
     'daily-values',
     'statecharts',

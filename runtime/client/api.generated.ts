@@ -80,6 +80,8 @@ export interface App {
   }>
   /** ISO 8601, UTC */
   readonly lastSeenAt: string
+  /** true if no earlier healthy release exists */
+  readonly noRollback?: boolean
 }
 
 export interface Audit {
@@ -280,6 +282,17 @@ export interface Deployment {
     readonly sealed: ReadonlyArray<string>
   }
   readonly prefix?: string
+  /** the settings that are in effect. Omitted if the requested ones are, or none yet */
+  readonly runningSettings?: {
+    readonly with: { readonly [key: string]: unknown }
+    readonly for: ReadonlyArray<string>
+    readonly share: ReadonlyArray<string>
+    readonly prefix?: string
+    readonly upgrade?: "first" | "never"
+  }
+  readonly layeredBy?: ReadonlyArray<string>
+  /** true if other deployments prevent its deletion */
+  readonly inUse?: boolean
   /** what the deployment is waiting for, and why */
   readonly waitsFor?: string
   readonly cause?: Cause
@@ -2012,6 +2025,7 @@ export interface Validation {
   }>
   /** the paths in creation order, empty if the deployments are invalid */
   readonly order: ReadonlyArray<string>
+  readonly layeredBy?: ReadonlyArray<string>
 }
 
 export interface Alert {
@@ -4853,7 +4867,7 @@ export interface GetWhoamiParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** an address: `group/NAME`, `node/NAME`, `key/NAME` or `configset/PATH` */
+  /** an address: `group/NAME`, `node/NAME`, `key/NAME`, `configset/PATH`, `deployment/PATH`, or `plan/PATH` for the approval of a plan */
   readonly about?: string | undefined
 }
 

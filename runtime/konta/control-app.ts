@@ -69,9 +69,18 @@ export function applyQueuedRequests(dataDir: string, lockWaitMs: number): Promis
   return withClaim(dataDir, take, lockWaitMs)
 }
 
+/** Whether a rollback without a commit has a release to restore. */
+export function hasEarlierRelease(app: AppState): boolean {
+  return releaseBefore(app, healthyReleases(app)) !== undefined
+}
+
+function healthyReleases({ history }: AppState): readonly Release[] {
+  return history.flatMap(({ release }) => (release === null ? [] : [release]))
+}
+
 /** Pins the application to an earlier healthy release. */
 function pinned(app: string, before: AppState, to: string | undefined): Partial<AppState> {
-  const releases = before.history.flatMap(({ release }) => (release === null ? [] : [release]))
+  const releases = healthyReleases(before)
   const found =
     to === undefined
       ? releaseBefore(before, releases)

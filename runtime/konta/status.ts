@@ -1,6 +1,7 @@
 import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { AppReport } from '../network/links/protocol.ts'
 import { Compose } from './compose.ts'
+import { hasEarlierRelease } from './control-app.ts'
 import { crashLoopOf } from './crash-loops.ts'
 import { driftOf, reportedDriftOf } from './plan-pass.ts'
 import type { ObservedContainer } from './observed-containers.ts'
@@ -50,6 +51,7 @@ export async function readStatus(
         ...currentStateOf(name, app, seen, troubles[repository]),
         wanted: commits[repository] ?? commit,
         applied: runningCommitOf(app),
+        ...(!hasEarlierRelease(app) && { noRollback: true }),
         services: seen.containers
           .filter(({ app }) => app === name)
           .map(({ service, health }) => ({ name: service, health })),

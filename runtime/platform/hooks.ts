@@ -3,6 +3,7 @@ import { documentAt } from '../core/leader/prepare/versions/edited-set.ts'
 import { checkDeclaration, DOCUMENT_RULES } from './access-rules.ts'
 import { placeOrder } from './deployments/commands.ts'
 import { ordersOf, refuseEditedOutputs, withOutputsKept } from './deployments/orders.ts'
+import { refuseTakenPaths } from './deployments/output-paths.ts'
 import { checkQuotas } from './deployments/quotas.ts'
 import { prepareDestroy } from './deployments/writes/deployment-writes.ts'
 import { refuseDenied } from './rules/rules.ts'
@@ -40,6 +41,7 @@ export const applyHooks: ApplyHooks = {
       options.order,
       caller.message,
     )
+    refuseTakenPaths(preparation.view, { caller, options }, orders)
     refuseDenied(preparation, orders, documents)
     refuseUnsuitablePolicies(preparation.view, documents)
     if (!OUTPUT_ACTIONS.has(action) && action !== SEAL_ACTION)

@@ -10,6 +10,7 @@ import { deploymentConditions } from './deployments/controllers/deployment-condi
 import { Dispatcher } from './deployments/controllers/dispatcher.ts'
 import { DriftWatch } from './deployments/controllers/drift-watch.ts'
 import { setDeploymentGauges } from './deployments/gauges.ts'
+import { withLayeringWarnings } from './deployments/output-paths.ts'
 import { createDeploymentReads, ordersOfJob } from './deployments/reads/deployment-reads.ts'
 import { createPlatformReads } from './deployments/reads/platform-reads.ts'
 import { deploymentToRetry, deploymentWrites } from './deployments/writes/deployment-writes.ts'
@@ -71,7 +72,12 @@ export function platformWrites(runners: PlanPreviews | undefined): LeadingModule
       ...upgradeWrites(context),
     }),
     extendDiff: ({ leader }, caller, diff, apply) =>
-      withEnginePlans({ leader, runners }, caller, diff, apply),
+      withEnginePlans(
+        { leader, runners },
+        caller,
+        withLayeringWarnings(leader.view, caller.principal, diff, apply.orders),
+        apply,
+      ),
     retryJob(context, id, caller) {
       const path = deploymentToRetry(context.leader.view, id)
       return path === undefined

@@ -1,4 +1,4 @@
-import { isBaking } from '../../core/contract/bake-phases.ts'
+import { remainingBakeText } from '../../core/contract/bake-phases.ts'
 import type { GroupView } from '../../core/contract/views.ts'
 import type { Client } from '../client/client.ts'
 import { groupRoute } from '../client/routes.ts'
@@ -13,7 +13,6 @@ export async function skippedBakeWarning(
 ): Promise<string | undefined> {
   const route = groupRoute(name)
   const rollout = (await client.get<GroupView>(route).catch(() => undefined))?.rollout
-  if (rollout === undefined || !isBaking(rollout.phase)) return undefined
-  const wave = rollout.wave === undefined ? '' : ` of wave ${rollout.wave.index}`
-  return `warning: ${name}: promote skipped the rest of the bake${wave}`
+  const bake = remainingBakeText(rollout)
+  return bake && `warning: ${name}: promote skipped ${bake}`
 }

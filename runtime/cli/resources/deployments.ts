@@ -8,6 +8,8 @@ import { redactedEntries, entryColumns } from '../output/columns.ts'
 import { block, problemText } from '../output/deployment-text.ts'
 import { printableList, renderTable, titledTable, paragraphs } from '../output/print.ts'
 import { type ResourceType, defineResourceType } from './resource-type.ts'
+import { receiversOf, requestedChanges } from '../../core/contract/deployment-settings.ts'
+import type { EntryDiff } from '../../core/contract/diff-views.ts'
 
 /** `describe` prints the wait reason below the row instead of in a column. */
 export const deploymentRowColumns = deployment.columns.filter(({ title }) => title !== 'WAITING FOR')
@@ -36,13 +38,18 @@ export const deployments: ResourceType = {
     const text = (isWide: boolean, isRedacted: boolean): string =>
       paragraphs([
         renderTable([view], deploymentRowColumns, isWide),
-        titledTable('Inputs', rowsOf(view.with), entryColumns, isWide),
+        titledTable('Inputs', rowsOf((view.runningSettings ?? view).with), entryColumns, isWide),
+        block('Requested, and not in effect', requestedChanges(view).map(settingLine)),
         titledTable('Outputs', isRedacted ? redactedEntries(outputs) : outputs, entryColumns, isWide),
         block('Details', detailLines(view)),
         problemText(view, enginePlan),
       ])
     return { data: { ...view, enginePlan }, names: [`deployment${view.path}`], text }
   },
+}
+
+function settingLine({ key, before, after }: EntryDiff): string {
+  return `${key}: ${JSON.stringify(before) ?? 'not set'} → ${JSON.stringify(after) ?? 'not set'}`
 }
 
 const USERS_NAMED_MAX = 10
@@ -56,8 +63,8 @@ function detailLines(view: DeploymentView): readonly string[] {
   const facts = {
     by: view.by,
     engine: view.engine,
-    groups: view.for.join(', '),
-    'shared with': view.share.join(', '),
+    groups: receiversOf(view).join(', '),
+    'shared with': (view.runningSettings ?? view).share.join(', '),
     'depends on': view.needs.join(', '),
     'used by':
       view.usedBy.length > USERS_NAMED_MAX

@@ -83,6 +83,13 @@ const overridden = object({
 /** Outputs that a group's processes do not receive. */
 export interface OverriddenOutputs extends Infer<typeof overridden> {}
 
+const settings = object(
+  { with: mapOf(anyValue), for: texts, share: texts },
+  { prefix: text(), upgrade: oneOf('first', 'never') },
+)
+/** The part of a deployment's manifest that an engine's plan does not show. */
+export interface DeploymentSettings extends Infer<typeof settings> {}
+
 export const deploymentSchema = object(
   {
     path: text(),
@@ -121,6 +128,12 @@ export const deploymentSchema = object(
         'set if the deployment is only shared with the caller. All fields except path, offer, engine, state and outputs are then empty',
     },
     prefix: text(),
+    runningSettings: {
+      ...settings,
+      description: 'the settings that are in effect. Omitted if the requested ones are, or none yet',
+    },
+    layeredBy: array(text('a group outside `for` that gets the outputs, because it layers the path')),
+    inUse: flag('true if other deployments prevent its deletion'),
     /** Omitted if the deployment is ready. */
     waitsFor: text('what the deployment is waiting for, and why'),
     cause,

@@ -3,12 +3,15 @@ import { flagIn, hasTargeting } from '../manifest/flags/flag.ts'
 import { splitOf, splitText } from '../manifest/flags/split.ts'
 import type { FlagUse } from './value-views.ts'
 
-/** Returns whether a flag is on. It names variants, but never their values, which may be secret. */
+const DISABLED = 'disabled'
+const CODE_DEFAULT = 'default in the code'
+
+/** A flag is off only if everyone gets `false`. The result names variants, but no values, which may be secret. */
 export function flagStatus(value: unknown): Pick<FlagUse, 'status' | 'detail'> {
   const flag = flagIn(value)
   if (typeof value === 'boolean') return { status: value ? 'on' : 'off', detail: 'plain value' }
   if (flag === undefined) return { status: 'other', detail: isSealed(value) ? 'sealed' : 'not a flag' }
-  if (flag.state === 'DISABLED') return { status: 'other', detail: 'disabled' }
+  if (flag.state === 'DISABLED') return { status: 'other', detail: DISABLED }
   const split = splitOf(flag)
   if (split === undefined && hasTargeting(flag)) return { status: 'partial', detail: 'targeting rules' }
   const variants = split?.shares.filter(({ weight }) => weight > 0).map(({ variant }) => variant) ?? [
@@ -16,8 +19,16 @@ export function flagStatus(value: unknown): Pick<FlagUse, 'status' | 'detail'> {
   ]
   const served = new Set(variants.map(variant => flag.variants[variant]))
   const status = served.size > 1 ? 'partial' : served.has(true) ? 'on' : served.has(false) ? 'off' : 'other'
-  if (split !== undefined) return { status, detail: splitText(split) }
-  return status === 'other' ? { status, detail: flag.defaultVariant ?? 'default in the code' } : { status }
+  const fallback = flag.defaultVariant ?? CODE_DEFAULT
+  if (split === undefined) return status === 'other' ? { status, detail: fallback } : { status }
+  return status === 'off' && flag.variants[fallback] !== false
+    ? { status: 'partial', detail: `${splitText(split)}, unidentified users: ${fallback}` }
+    : { status, detail: splitText(split) }
+}
+
+/** Whether some user may get `true`. Programs that ignore a flag use the default in their code. */
+export function mayBeOn({ status, detail }: Pick<FlagUse, 'status' | 'detail'>): boolean {
+  return status === 'other' ? detail === DISABLED || detail === CODE_DEFAULT : status !== 'off'
 }
 
 /** Such as `flag: on`. Undefined for a value that is not a flag. */

@@ -49,19 +49,22 @@ export const fleetDiffSchema = object({ changed: boolean, groups: array(groupDif
 /** The difference between what nodes run and restored or copied data, which a takeover would change. */
 export interface FleetDiffView extends Infer<typeof fleetDiffSchema> {}
 
-export const appSchema = object({
-  node: text(),
-  /** The server's liveness. The last report of an offline server may be outdated. */
-  liveness,
-  name: text(),
-  state: oneOf(...APP_STATES),
-  wanted: nullable(text('the commit in the repository')),
-  applied: nullable(text('the running commit')),
-  reason: text('why the application differs from the repository, or empty'),
-  services: array(object({ name: text(), health: text() })),
-  /** When the server sent the report. */
-  lastSeenAt: time,
-})
+export const appSchema = object(
+  {
+    node: text(),
+    /** The server's liveness. The last report of an offline server may be outdated. */
+    liveness,
+    name: text(),
+    state: oneOf(...APP_STATES),
+    wanted: nullable(text('the commit in the repository')),
+    applied: nullable(text('the running commit')),
+    reason: text('why the application differs from the repository, or empty'),
+    services: array(object({ name: text(), health: text() })),
+    /** When the server sent the report. */
+    lastSeenAt: time,
+  },
+  { noRollback: { ...boolean, description: 'true if no earlier healthy release exists' } },
+)
 /** An application deployed from Git on one server, as `konta status` reports it there. */
 export interface AppView extends Infer<typeof appSchema> {}
 

@@ -70,11 +70,14 @@ const violation = object(
  */
 export interface Violation extends Infer<typeof violation> {}
 
-export const validationSchema = object({
-  valid: boolean,
-  violations: array(violation),
-  order: { ...texts, description: 'the paths in creation order, empty if the deployments are invalid' },
-})
+export const validationSchema = object(
+  {
+    valid: boolean,
+    violations: array(violation),
+    order: { ...texts, description: 'the paths in creation order, empty if the deployments are invalid' },
+  },
+  { layeredBy: array(text('a group outside `for` that would get outputs, because it layers a path')) },
+)
 export interface ValidationView extends Infer<typeof validationSchema> {}
 
 export const quotaSchema = object({

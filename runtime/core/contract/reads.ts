@@ -135,7 +135,11 @@ export interface PlatformReads {
    */
   dependencies(
     path?: string,
-    visibility?: { isShown(path: string): boolean; isOpen(path: string): boolean },
+    visibility?: {
+      isShown(path: string): boolean
+      isOpen(path: string): boolean
+      isListed(group: string): boolean
+    },
   ): DependenciesView
   /** Lists the Namespaces that have a quota. */
   quotas(page: PageRequest, keep?: (path: string) => boolean): Page<QuotaView>

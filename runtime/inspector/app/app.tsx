@@ -20,6 +20,7 @@ import { listenForShortcuts } from './shortcuts.tsx'
 import { Navigation } from './navigation.tsx'
 import { pageAt } from './pages.tsx'
 import { currentHref, useRoute, withQuery } from './route.ts'
+import { DialogHost } from '../parts/dialogs.tsx'
 
 /** Above this luminance, black has more contrast than white. The better of the two always reaches 4.5:1 (WCAG 2). */
 const LIGHT_LUMINANCE_MIN = 0.179
@@ -68,7 +69,10 @@ function Shell() {
         <CutOffBanner />
         <FailedOverBanner />
         <HistoricalViewBanner />
-        <main id="main">{pageAt(path)}</main>
+        <main id="main">
+          {pageAt(path)}
+          <DialogHost />
+        </main>
         <UnsentBar />
       </div>
     </Needs.Provider>

@@ -3,6 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import { usePointInTime } from '../data/point-in-time.ts'
 import { session } from '../data/session.ts'
 import { createStore, type Store, useStore } from '../data/store.ts'
+import { moveFocus, openDialog } from './dialogs.tsx'
 import { capitalize } from './format-text.ts'
 import { followWrite, useWrite } from './write-result.tsx'
 
@@ -35,22 +36,18 @@ export function Action(props: ActionProps) {
   const { verb, object, label = capitalize(verb), isDestructive = false } = props
   const why = useBlocker(props.disabledReason)
   const button = useRef<HTMLButtonElement>(null)
-  const dialog = useRef<HTMLDialogElement>(null)
   useEffect(() => () => moveFocus(button.current), [])
   if (props.isHidden === true) moveFocus(button.current)
-  // Snapshot the props, because the page keeps updating behind the dialog and the user must confirm what they read.
-  const [confirming, setConfirming] = useState<ActionProps>()
   const [isReasonShown, setReasonShown] = useState(false)
   const pending = useRef<Promise<unknown> | undefined>(undefined)
   const onClose = (): void => {
     if (pending.current !== undefined) void followWrite(`${capitalize(verb)} ${object}`, pending.current)
     pending.current = undefined
-    setConfirming(undefined)
   }
   const open = (): void => {
     if (why !== undefined) return setReasonShown(true)
-    setConfirming(props)
-    queueMicrotask(() => dialog.current?.showModal())
+    // The dialog keeps these props, because the page updates behind it and the user must confirm what they read.
+    openDialog(`${verb} ${object}`, close => <Confirmation {...props} {...{ close, pending }} />, onClose)
   }
   return (
     <>
@@ -72,22 +69,8 @@ export function Action(props: ActionProps) {
           Unavailable: {why}.
         </span>
       )}
-      {confirming !== undefined && (
-        <dialog ref={dialog} onClose={onClose} aria-label={`${verb} ${object}`}>
-          <Confirmation {...confirming} pending={pending} close={() => dialog.current?.close()} />
-        </dialog>
-      )}
     </>
   )
-}
-
-/**
- * A button often disappears after its action. Move the focus, so that keyboard users do not restart at the top of the
- * document.
- */
-function moveFocus(button: HTMLElement | null): void {
-  if (document.activeElement === button)
-    document.querySelector<HTMLElement>('h1')?.focus({ preventScroll: true })
 }
 
 /** Returns why a write is unavailable: a historical view, a read-only key, or `unless`. */
@@ -132,12 +115,16 @@ function Confirmation({
         if (isOwn()) pending.current = undefined
       }
     })
+  const confirmOnEnter = ({ key, isComposing, target }: KeyboardEvent): void => {
+    const isInField = target instanceof HTMLInputElement && target.type === 'text'
+    if (key === 'Enter' && !isComposing && isInField && isRead && !isInProgress) void confirm()
+  }
   return (
     <>
       <h2>
         {capitalize(verb)} {object}?
       </h2>
-      <div>{effect}</div>
+      <div onKeyDown={confirmOnEnter}>{effect}</div>
       {command !== undefined && <Copyable text={command} />}
       {notice}
       <footer>

@@ -16,6 +16,7 @@ import { ProblemNotice } from './panel.tsx'
 import { deploymentHref, plural, groupHref } from './format-text.ts'
 import { UnknownChanges, ApprovalEffect } from '../pages/deployments/engine-plan.tsx'
 import { type GroupAction, statusOf } from '../../core/contract/group-status.ts'
+import { remainingBakeText } from '../../core/contract/bake-phases.ts'
 
 export type ControlAction = Exclude<GroupAction, 'undo'>
 
@@ -52,7 +53,9 @@ export function ControlButton({ verb, of, isHidden = false }: ControlButtonProps
         {...{ act, isShown, isHidden }}
         {...wordingOf(verb, of)}
         isDestructive={verb === 'abort'}
-        disabledReason={usePermissionBlocker(of.startsWith('/') ? `deployment${of}` : undefined)}
+        disabledReason={usePermissionBlocker(
+          of.startsWith('/') ? `${verb === 'promote' ? 'plan' : 'deployment'}${of}` : undefined,
+        )}
         command={`konor rollout ${verb} ${of}`}
         effect={<Effect {...{ verb, of, path, onLoaded }} />}
       />
@@ -152,6 +155,7 @@ async function readGroup(
         <p class="note bad">{basisText(rollout.evidence.basis)}.</p>
       )}
       {refused > 0 && <p class="note bad">{plural(refused, 'node')} rejected this revision.</p>}
+      <SkippedBake {...{ verb, rollout }} />
       <p>
         {candidate === undefined && verb !== 'retry' && verb !== 'keep'
           ? 'The rollout has already ended.'
@@ -163,6 +167,18 @@ async function readGroup(
     </>
   )
   return { effect, write: { ifMatch: revision?.toString(), ...(verb === 'promote' && promotionOf(rollout)) } }
+}
+
+function SkippedBake({
+  verb,
+  rollout,
+}: {
+  readonly verb: ControlAction
+  readonly rollout: GroupView['rollout']
+}) {
+  const bake = remainingBakeText(rollout)
+  if (verb !== 'promote' || bake === undefined) return null
+  return <p class="note warn">This skips {bake}, so the policy does not finish testing the change.</p>
 }
 
 /** Names the displayed wave, so that central does not promote another one. */
@@ -188,7 +204,8 @@ async function readDeployment(
   path: string,
   signal: AbortSignal,
 ): Promise<ConfirmationTarget> {
-  const { unknown, planDigest } = await getJson<DeploymentView>(path, signal)
+  const deployment = await getJson<DeploymentView>(path, signal)
+  const { unknown, planDigest } = deployment
   const write = verb === 'promote' ? { body: { plan: planDigest } } : {}
   if (verb === 'abort')
     return { write, effect: <p>The operation is cancelled. Resources that it already created remain.</p> }
@@ -199,7 +216,10 @@ async function readDeployment(
     return { write, effect: <p>{replanText}</p> }
   }
   const plan = await getJson<EnginePlanView>(path.replace('/deployments/', '/engine-plans/'), signal)
-  return { effect: <ApprovalEffect plan={plan} />, write: { body: { plan: plan.digest ?? planDigest } } }
+  return {
+    effect: <ApprovalEffect {...{ deployment, plan }} />,
+    write: { body: { plan: plan.digest ?? planDigest } },
+  }
 }
 
 interface ChangedProps {

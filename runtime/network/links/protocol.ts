@@ -227,6 +227,8 @@ const appReportShape = wire.struct({
   applied: wire.nullable(wire.shortText),
   reason: wire.shortText,
   services: wire.list(LINK_APP_SERVICES_MAX, wire.struct({ name: wire.shortText, health: wire.shortText })),
+  /** Set if no earlier healthy release exists. Agents of 0.9.0 omit it. */
+  noRollback: wire.optional(wire.boolean),
 })
 export type AppReport = wire.Of<typeof appReportShape>
 

@@ -7,6 +7,7 @@ import {
   jobLogSchema,
   offerSchema,
 } from '../../core/contract/deployment-views.ts'
+import { receiversOf } from '../../core/contract/deployment-settings.ts'
 import { displayName } from '../../core/contract/display-name.ts'
 import { dependenciesSchema, quotaSchema, validationSchema } from '../../core/contract/platform-views.ts'
 import { upgradeSchema } from '../../core/contract/upgrade-views.ts'
@@ -80,7 +81,7 @@ const columns: readonly Column<DeploymentView>[] = [
   { title: 'VERSION', cell: versionCell },
   { title: 'RUNNER', cell: ({ on }) => on },
   { title: 'ENGINE', cell: ({ engine }) => engine, wide: true },
-  { title: 'GROUPS', cell: view => view.for.join(','), wide: true },
+  { title: 'GROUPS', cell: view => receiversOf(view).join(','), wide: true },
   { title: 'JOB', cell: ({ job }) => job, wide: true },
   { title: 'VERIFIED', cell: ({ seenAt }) => seenAt, wide: true },
   {

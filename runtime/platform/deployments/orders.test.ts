@@ -30,8 +30,9 @@ async function start(t: ExecutionContext) {
 
 test('outputs do not overwrite entries that users wrote', async t => {
   const { apply, play, stack } = await start(t)
+  await play('order 1')
   await apply('ConfigSet', { path: STACK_PATH }, { entries: { size: 9 } })
-  await play('order 1', ...MAKE)
+  await play(...MAKE)
   t.regex(stack()?.trouble?.reason ?? '', /already has the key size/)
 })
 

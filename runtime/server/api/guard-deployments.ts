@@ -25,6 +25,7 @@ type Guarded = DeploymentReads &
 export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
   const isOpen = (path: string): boolean => reader.may('viewer', path)
   const isShown = (path: string): boolean => reader.visibilityOf(path) !== 'none'
+  const isListed = (group: string): boolean => reader.mayList(groupAddress(group))
   const requirePath = (path: string, isAllowed = isOpen): string => {
     if (!isAllowed(path)) throw viewDenied(path)
     return path
@@ -45,7 +46,8 @@ export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
       )
       return { items: items.map(shown), ...rest }
     },
-    dependencies: path => reads.dependencies(path && requirePath(path, isShown), { isShown, isOpen }),
+    dependencies: path =>
+      reads.dependencies(path && requirePath(path, isShown), { isShown, isOpen, isListed }),
     quota: path => reads.quota(requirePath(path)),
     quotas: page => reads.quotas(page, isOpen),
     teamQuotas: (team, page) => reads.teamQuotas(team, page, isOpen),
@@ -69,13 +71,15 @@ export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
   }
 }
 
-function hideOthers(reader: Reader, { overridden, ...rest }: DeploymentView): DeploymentView {
+function hideOthers(reader: Reader, { overridden, layeredBy, ...rest }: DeploymentView): DeploymentView {
   const shown = overridden?.filter(({ by }) => reader.may('viewer', by)) ?? []
   const usedBy = rest.usedBy.filter(path => reader.may('viewer', path))
+  const layering = layeredBy?.filter(group => reader.mayList(groupAddress(group))) ?? []
   const heldIn = rest.heldIn?.filter(group => reader.mayList(groupAddress(group)))
   return {
     ...rest,
     usedBy,
+    ...(layering.length > 0 && { layeredBy: layering }),
     ...(heldIn && { heldIn, held: heldOutputsText(heldIn) }),
     ...(shown.length > 0 && { overridden: shown }),
   }

@@ -370,6 +370,24 @@ func (e DeploymentNotesKind) Valid() bool {
 	}
 }
 
+// Defines values for DeploymentRunningSettingsUpgrade.
+const (
+	DeploymentRunningSettingsUpgradeFirst DeploymentRunningSettingsUpgrade = "first"
+	DeploymentRunningSettingsUpgradeNever DeploymentRunningSettingsUpgrade = "never"
+)
+
+// Valid indicates whether the value is a known member of the DeploymentRunningSettingsUpgrade enum.
+func (e DeploymentRunningSettingsUpgrade) Valid() bool {
+	switch e {
+	case DeploymentRunningSettingsUpgradeFirst:
+		return true
+	case DeploymentRunningSettingsUpgradeNever:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for DeploymentState.
 const (
 	DeploymentStateChanging  DeploymentState = "changing"
@@ -3292,7 +3310,10 @@ type App struct {
 	LastSeenAt time.Time   `json:"lastSeenAt"`
 	Liveness   AppLiveness `json:"liveness"`
 	Name       string      `json:"name"`
-	Node       string      `json:"node"`
+
+	// NoRollback true if no earlier healthy release exists
+	NoRollback *bool  `json:"noRollback,omitempty"`
+	Node       string `json:"node"`
 
 	// Reason why the application differs from the repository, or empty
 	Reason   string `json:"reason"`
@@ -3633,13 +3654,17 @@ type Deployment struct {
 	Held *string `json:"held,omitempty"`
 
 	// HeldIn set if `held` is about outputs: the visible groups that lack them
-	HeldIn []string          `json:"heldIn,omitempty"`
+	HeldIn []string `json:"heldIn,omitempty"`
+
+	// InUse true if other deployments prevent its deletion
+	InUse  *bool             `json:"inUse,omitempty"`
 	Job    string            `json:"job"`
 	Labels map[string]string `json:"labels"`
 
 	// Latest the latest version of the offer
-	Latest int64    `json:"latest"`
-	Needs  []string `json:"needs"`
+	Latest    int64    `json:"latest"`
+	LayeredBy []string `json:"layeredBy,omitempty"`
+	Needs     []string `json:"needs"`
 
 	// NextDriftCheckAt when the next drift check is due. Omitted if none is scheduled
 	NextDriftCheckAt *time.Time `json:"nextDriftCheckAt,omitempty"`
@@ -3679,6 +3704,15 @@ type Deployment struct {
 
 	// Running the offer version with which the deployment was last ready
 	Running *int64 `json:"running,omitempty"`
+
+	// RunningSettings the settings that are in effect. Omitted if the requested ones are, or none yet
+	RunningSettings *struct {
+		For     []string                          `json:"for"`
+		Prefix  *string                           `json:"prefix,omitempty"`
+		Share   []string                          `json:"share"`
+		Upgrade *DeploymentRunningSettingsUpgrade `json:"upgrade,omitempty"`
+		With    map[string]json.RawMessage        `json:"with"`
+	} `json:"runningSettings,omitempty"`
 
 	// SeenAt when the engine last reported that the resources match the desired state
 	SeenAt *time.Time `json:"seenAt,omitempty"`
@@ -3721,6 +3755,9 @@ type DeploymentEngine string
 
 // DeploymentNotesKind defines model for Deployment.Notes.Kind.
 type DeploymentNotesKind string
+
+// DeploymentRunningSettingsUpgrade defines model for Deployment.RunningSettings.Upgrade.
+type DeploymentRunningSettingsUpgrade string
 
 // DeploymentState defines model for Deployment.State.
 type DeploymentState string
@@ -8010,6 +8047,8 @@ type UpgradeState string
 
 // Validation defines model for Validation.
 type Validation struct {
+	LayeredBy []string `json:"layeredBy,omitempty"`
+
 	// Order the paths in creation order, empty if the deployments are invalid
 	Order      []string `json:"order"`
 	Valid      bool     `json:"valid"`
@@ -11599,7 +11638,7 @@ type GetWhoamiParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// About an address: `group/NAME`, `node/NAME`, `key/NAME` or `configset/PATH`
+	// About an address: `group/NAME`, `node/NAME`, `key/NAME`, `configset/PATH`, `deployment/PATH`, or `plan/PATH` for the approval of a plan
 	About *string `form:"about,omitempty" json:"about,omitempty"`
 }
 

@@ -2,6 +2,7 @@ import type { AppView } from '../../../core/contract/fleet-views.ts'
 import { useAll } from '../../app/list.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
+import { usePermissionBlocker } from '../../data/session.ts'
 import { Action, LiveOnly } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { type Column, Table, ListTable } from '../../parts/table.tsx'
@@ -100,10 +101,12 @@ interface AppActionsProps {
   readonly name: string
 }
 
-function AppActions({ app: { state, node }, path, name }: AppActionsProps) {
+function AppActions({ app: { state, node, noRollback }, path, name }: AppActionsProps) {
+  const denied = usePermissionBlocker(`node/${node}`)
   const common = (verb: string) => ({
     verb,
     object: name,
+    disabledReason: denied,
     command: `konor app ${verb} ${name}`,
     act: () => send('POST', `${path}/${verb}`),
   })
@@ -115,13 +118,14 @@ function AppActions({ app: { state, node }, path, name }: AppActionsProps) {
         <Action
           {...common('rollback')}
           verb="roll back"
+          disabledReason={denied ?? (noRollback ? 'it has no earlier release' : undefined)}
           effect="The previous release runs again with its original images. It stays pinned until you unpin it."
         />
       )}
       <Action
         {...common('retry')}
         effect="The agent tries to deploy the latest commit again."
-        disabledReason={state === 'failed' ? undefined : 'only a failed application can be retried'}
+        disabledReason={state === 'failed' ? denied : 'only a failed application can be retried'}
       />
     </div>
   )

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useId } from 'preact/hooks'
+import type { DeploymentView } from '../../../core/contract/deployment-views.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { valueText } from '../../parts/format-text.ts'
@@ -89,12 +90,16 @@ export function FieldInput({ field, text, fieldErrors, edit, refer }: FieldInput
         if (kind === 'JSON') return <textarea {...aria} {...typed} rows={3} />
         if (kind !== 'choice')
           return (
-            <input
-              {...aria}
-              {...typed}
-              autocapitalize="off"
-              class={kind === 'number' ? 'short' : undefined}
-            />
+            <>
+              <input
+                {...aria}
+                {...typed}
+                autocapitalize="off"
+                class={kind === 'number' ? 'short' : undefined}
+                list={kind === 'reference' ? `${aria.id}-outputs` : undefined}
+              />
+              {kind === 'reference' && <OutputList id={`${aria.id}-outputs`} />}
+            </>
           )
         return (
           <select {...aria} value={text} onInput={onInput}>
@@ -104,6 +109,23 @@ export function FieldInput({ field, text, fieldErrors, edit, refer }: FieldInput
         )
       }}
     </Labelled>
+  )
+}
+
+/** Suggests the outputs of the user's own deployments, and of those shared with the user's teams. */
+function OutputList({ id }: { readonly id: string }) {
+  const lists = [useAll<DeploymentView>('/deployments'), useAll<DeploymentView>('/deployments?shared=true')]
+  const outputs = lists
+    .flatMap(({ data }) => data?.items ?? [])
+    .flatMap(({ path, outputs, shared }) =>
+      [...Object.keys(outputs), ...(shared?.sealed ?? [])].map(name => `${path}#${name}`),
+    )
+  return (
+    <datalist id={id}>
+      {outputs.map(output => (
+        <option key={output} value={output} />
+      ))}
+    </datalist>
   )
 }
 

@@ -1,6 +1,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { DeploymentView, OfferView } from '../../../core/contract/deployment-views.ts'
 import type { Problem } from '../../data/api.ts'
+import { useStoredDraft } from '../../data/stored-drafts.ts'
 import { useUnsavedInput } from '../../data/unsaved-input.ts'
 import { ProblemNotice } from '../../parts/panel.tsx'
 import { type Field, fieldsOf, extraValuesOf, referenceTo } from './form-fields.ts'
@@ -34,18 +35,26 @@ interface OrderFormProps {
   readonly before?: DeploymentView
 }
 
+interface Unsent {
+  readonly draft: Draft
+  /** A field's initial value determines its kind. */
+  readonly samples: Readonly<Record<string, unknown>>
+}
+
 /** An offer's form: empty for a new deployment, and prefilled for an update. */
 export function OrderForm({ offer: newest, before }: OrderFormProps) {
   // Freeze the offer, so that fields do not change while the user types.
   const [offer] = useState(newest)
-  // A field's initial value determines its kind.
-  const [samples, setSamples] = useState<Readonly<Record<string, unknown>>>(before?.with ?? {})
+  // The input may have secrets, so it stays in memory. It is void after a change of the offer or the deployment.
+  const [unsent, keep] = useStoredDraft<Unsent>(
+    ['order', offer.name, offer.version, before?.path, before?.updatedAt].join(' '),
+  )
+  const samples = unsent?.samples ?? before?.with ?? {}
   const fields = fieldsOf(offer.form, samples)
   const extraValues = extraValuesOf(offer.form, before?.with ?? {})
-  const [first] = useState(() => draftOf(offer.form, fields, before))
-  const [draft, setDraft] = useState(first)
+  const draft = unsent?.draft ?? draftOf(offer.form, fields, before)
   const [refusal, setRefusal] = useState<Problem>()
-  useUnsavedInput(draft !== first)
+  useUnsavedInput(unsent !== undefined)
   const form = useRef<HTMLDivElement>(null)
   useLayoutEffect(() => form.current?.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(), [refusal])
 
@@ -64,11 +73,13 @@ export function OrderForm({ offer: newest, before }: OrderFormProps) {
     fieldErrors
       .filter(fieldError => fieldPointerOf(fieldError, places) === place)
       .map(({ message }) => message)
-  const change = (part: Partial<Draft>): void => setDraft(now => ({ ...now, ...part }))
-  const refer = (name: string, isReferring: boolean): void => {
-    setSamples({ ...samples, [name]: isReferring ? referenceTo('') : undefined })
-    change({ texts: new Map(draft.texts).set(name, '') })
-  }
+  const change = (part: Partial<Draft>): void => keep({ samples, draft: { ...draft, ...part } })
+  const refer = (name: string, isReferring: boolean): void =>
+    keep({
+      samples: { ...samples, [name]: isReferring ? referenceTo('') : undefined },
+      draft: { ...draft, texts: new Map(draft.texts).set(name, '') },
+    })
+  const discard = (): void => keep(undefined)
   return (
     <div class="columns">
       <div class="order" ref={form} role="form" aria-label={`Deploy ${offer.name}`}>
@@ -82,8 +93,15 @@ export function OrderForm({ offer: newest, before }: OrderFormProps) {
           {...{ offer, before, fields, draft, fieldErrorsAt, change, refer }}
           hasExtraValues={extraValues !== undefined}
         />
+        {unsent !== undefined && (
+          <p>
+            <button type="button" onClick={discard}>
+              Reset the form
+            </button>
+          </p>
+        )}
       </div>
-      <OrderReview {...{ order, command, before, isReadable }} refuse={setRefusal}>
+      <OrderReview {...{ order, command, before, isReadable }} refuse={setRefusal} onSubmitted={discard}>
         {refusal !== undefined && <SubmitError problem={refusal} places={places} />}
       </OrderReview>
     </div>

@@ -11,6 +11,7 @@ import { Action, Copyable, useBlocker } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { deploymentHref, namesText } from '../../parts/format-text.ts'
 import { EnginePlan } from '../deployments/engine-plan.tsx'
+import { DeployEffect } from './deploy-effect.tsx'
 import type { Order } from './order.ts'
 import { QuotasAt } from './quotas.tsx'
 import { WithWarnings } from '../../parts/findings.tsx'
@@ -28,14 +29,24 @@ interface OrderReviewProps {
   readonly before: DeploymentView | undefined
   readonly isReadable: boolean
   readonly refuse: (problem: Problem | undefined) => void
+  readonly onSubmitted: () => void
   /** Central's errors for the deployment. */
   readonly children: ComponentChildren
 }
 
 /** Shows a deployment's plan, the deploy button, and the equivalent CLI command and manifest. */
-export function OrderReview({ order, command, before, isReadable, refuse, children }: OrderReviewProps) {
+export function OrderReview({
+  order,
+  command,
+  before,
+  isReadable,
+  refuse,
+  onSubmitted,
+  children,
+}: OrderReviewProps) {
   const { path } = order.metadata
-  const { uses, for: groups = [] } = order.spec
+  const { uses } = order.spec
+  const [isShown] = useState(() => createStore(false))
   // In the list of deployments at or below a path, an exact match comes first.
   const first = useList<DeploymentView>(`/deployments?below=${encodeURIComponent(path || '/')}`, {}, 1)
   const existing = first.data?.items.find(one => one.path === path)
@@ -50,6 +61,7 @@ export function OrderReview({ order, command, before, isReadable, refuse, childr
     try {
       await assertNoConcurrentChange(path, agreed)
       lastOrdered.set(await send<JobView>('POST', '/apply?keepEdits=false', { body: order }))
+      onSubmitted()
       navigate(deploymentHref(path))
       window.scrollTo(0, 0)
     } catch (thrown) {
@@ -79,7 +91,8 @@ export function OrderReview({ order, command, before, isReadable, refuse, childr
           object={`${uses} at ${path}`}
           disabledReason={incomplete ?? (isOther ? taken : undefined)}
           command={command}
-          effect={<DeployEffect groups={groups} />}
+          isShown={isShown}
+          effect={<DeployEffect {...{ order, before, isShown }} />}
           act={submitOrder}
         />
       </div>
@@ -95,18 +108,6 @@ export function OrderReview({ order, command, before, isReadable, refuse, childr
       )}
       {isReadable && <AsYaml order={order} />}
     </section>
-  )
-}
-
-function DeployEffect({ groups }: { readonly groups: readonly string[] }) {
-  return (
-    <p>
-      The runner creates a new plan and applies it. A plan that destroys or replaces resources waits for
-      approval.{' '}
-      {groups.length === 0
-        ? 'No group receives the outputs.'
-        : `The outputs roll out to ${namesText(groups)}.`}
-    </p>
   )
 }
 

@@ -1,4 +1,4 @@
-import { FLAG_STATUS_TITLES, flagUseSuffix } from '../../../core/contract/flag-status.ts'
+import { FLAG_STATUS_TITLES, flagUseSuffix, mayBeOn } from '../../../core/contract/flag-status.ts'
 import type { FlagsView, FlagUse, FlagView } from '../../../core/contract/views.ts'
 import { useCanEdit } from './use-edits.ts'
 import { TurnOffFlag } from './turn-off-flag.tsx'
@@ -84,9 +84,7 @@ function Groups({ name, uses }: { readonly name: string; readonly uses: readonly
     <div key={`${use.group}${flagUseSuffix(use)}`}>
       <a href={keyHref(use.from, name)}>{use.group}</a>
       <span class="quiet">{flagUseSuffix(use)}</span>{' '}
-      {canEdit && (use.status === 'on' || use.status === 'partial') && (
-        <TurnOffFlag path={use.from} name={name} />
-      )}
+      {canEdit && mayBeOn(use) && <TurnOffFlag path={use.from} name={name} />}
     </div>
   ))
   return (

@@ -10,7 +10,6 @@ import { Action } from '../../parts/action.tsx'
 import { keyHref } from '../../parts/format-text.ts'
 import { Loaded } from '../../parts/panel.tsx'
 import { type JobWrite, Preview, sendWrite } from '../../parts/previewed-action.tsx'
-import { BaseVersionChoice, useBaseVersion } from './base-version.tsx'
 import { type Draft, draftName, partOf, withoutSecrets } from './edits.ts'
 import { useSchema, secretsOf } from './secrets.ts'
 import type { SetPage } from './set-page.ts'
@@ -49,7 +48,10 @@ export function TurnOffFlag({ path, name, isHidden = false }: TurnOffFlagProps) 
 }
 
 function Dialog(props: DialogProps) {
-  const set = useResource<SetPage>(`/config${props.path}/?limit=1000`)
+  const route = `/config${props.path}/?limit=1000`
+  const head = useResource<SetPage>(route)
+  const version = head.data && sourceVersion(head.data, props.name)
+  const earlier = useResource<SetPage>(version === undefined ? undefined : `${route}&version=${version}`)
   const [reason, setReason] = useState('')
   return (
     <>
@@ -65,28 +67,38 @@ function Dialog(props: DialogProps) {
         />
       </label>
       <p>{URGENT_EFFECT}</p>
-      <Loaded of={set}>
-        {declared => <Effect {...props} declared={declared} message={reason.trim()} />}
+      <Loaded of={version === undefined ? head : earlier}>
+        {source => head.data && <Effect {...props} set={head.data} source={source} message={reason.trim()} />}
       </Loaded>
     </>
   )
 }
 
+/**
+ * Returns the version with the flag's variants, unless that is the head. It is no base version: an urgent edit delivers
+ * only its own key, so groups may disagree about the others.
+ */
+function sourceVersion({ version, items, startsFrom = [] }: SetPage, name: string): number | undefined {
+  const isDeclared = turnedOff(items.find(({ key }) => key === name)?.value) !== undefined
+  if (isDeclared && startsFrom.length > 1) return undefined
+  return startsFrom.find(one => one.version !== version)?.version
+}
+
 interface EffectProps extends DialogProps {
-  readonly declared: SetPage
+  readonly set: SetPage
+  /** The version that has the flag's variants. */
+  readonly source: SetPage
   readonly message: string
 }
 
-function Effect({ path, name, declared, message, submit, isReady }: EffectProps) {
-  const start = useBaseVersion(declared)
-  const { set, from, disabledReason } = start
+function Effect({ path, name, set, source, message, submit, isReady }: EffectProps) {
   const isSecret = secretsOf(set, useSchema(set))
   const [draft, keep] = useStoredDraft<Draft>(draftName(path))
-  const off = turnedOff(set.items.find(({ key }) => key === name)?.value)
+  const off = turnedOff(source.items.find(({ key }) => key === name)?.value)
   const write: JobWrite = {
     method: 'PATCH',
     path: `/config${path}/`,
-    query: { urgent: 'true', ...(from !== undefined && { from: String(from) }) },
+    query: { urgent: 'true' },
     body: { set: { [name]: off }, remove: [] },
     ifMatch: String(set.version),
   }
@@ -112,16 +124,7 @@ function Effect({ path, name, declared, message, submit, isReady }: EffectProps)
       To make another change or to request approval, <a href={keyHref(path, name)}>edit the flag</a>.
     </p>
   )
-  return (
-    <>
-      <BaseVersionChoice start={start} declared={declared.version} />
-      {disabledReason !== undefined ? (
-        <p class="note warn">Unavailable: {disabledReason}.</p>
-      ) : off === undefined ? (
-        <div class="note warn">This flag has no variant with the value false. {otherWay}</div>
-      ) : (
-        <Preview key={JSON.stringify(write)} {...{ write, isSecret, isShown }} fallback={otherWay} />
-      )}
-    </>
-  )
+  if (off === undefined)
+    return <div class="note warn">This flag has no variant with the value false. {otherWay}</div>
+  return <Preview key={JSON.stringify(write)} {...{ write, isSecret, isShown }} fallback={otherWay} />
 }

@@ -30,11 +30,13 @@ import { lastOrdered } from '../catalog/order-review.tsx'
 import { JobLog } from '../jobs/job-log.tsx'
 import { DeploymentStatus, isInProgress, nextStepText } from './deployment-status.tsx'
 import { OfferVersion } from './deployments-page.tsx'
-import { EnginePlan, Resources, UnknownChanges, ApprovalEffect } from './engine-plan.tsx'
+import { EnginePlan, RequestedSettings, Resources, UnknownChanges, ApprovalEffect } from './engine-plan.tsx'
 import { dependenciesHref, hasReference, References, ValueWithReferences } from './references.tsx'
 import { NodeLink, LinkList } from '../../parts/links.tsx'
 import { send } from '../../data/api.ts'
 import { Action, LiveOnly } from '../../parts/action.tsx'
+import { receiversOf, requestedChanges } from '../../../core/contract/deployment-settings.ts'
+import { usePermissionBlocker } from '../../data/session.ts'
 
 interface DeploymentProps {
   readonly of: DeploymentView
@@ -165,7 +167,12 @@ function Details({ of }: DeploymentProps) {
       <div class="columns">
         <Outputs of={of} />
         <Panel title="Inputs">
-          <Values caption="Inputs" values={of.with} empty="No inputs are set. The offer’s defaults apply." />
+          <Values
+            caption="Inputs"
+            values={(of.runningSettings ?? of).with}
+            empty="No inputs are set. The offer’s defaults apply."
+          />
+          <RequestedSettings changes={requestedChanges(of)} />
         </Panel>
       </div>
       <References of={of} />
@@ -245,14 +252,16 @@ function Diagnostics({ diagnostics }: { readonly diagnostics: readonly Diagnosti
   )
 }
 
-function Outputs({ of: { path, outputs, for: groups, rollout } }: DeploymentProps) {
+function Outputs({ of }: DeploymentProps) {
+  const { path, outputs, rollout } = of
+  const groups = receiversOf(of)
   const isAny = Object.keys(outputs).length > 0
   const job = useResource<JobView>(rollout && `/jobs/${rollout}`).data
   return (
     <Panel title="Outputs" aside={isAny && <a href={pathHref(path)}>View ConfigSet</a>}>
       <Values caption="Outputs" values={outputs} empty="No outputs." />
       <p>
-        {groups.length === 0 ? 'No group receives the outputs' : 'The outputs roll out to '}
+        {groups.length === 0 ? 'No group that you can see receives the outputs' : 'The outputs roll out to '}
         <LinkList names={groups} hrefOf={groupHref} />.{' '}
         {rollout !== undefined && (
           <>
@@ -325,7 +334,8 @@ function Delivery({ of }: { readonly of: DeliveryView }) {
 
 /** One button for each action that central currently allows, named after the `konor rollout` commands. */
 function DeploymentActions({ deployment, plan }: DeploymentActionsProps) {
-  const { path, actions, unknown } = deployment
+  const { path, actions, unknown, inUse } = deployment
+  const denied = usePermissionBlocker(`deployment${path}`)
   const url = deploymentHref(path)
   return (
     <div class="actions">
@@ -338,6 +348,7 @@ function DeploymentActions({ deployment, plan }: DeploymentActionsProps) {
             verb={verb === 'undo' ? 'roll back' : verb}
             object={path}
             isDestructive={verb === 'abort'}
+            disabledReason={denied}
             command={`konor rollout ${verb} ${path}`}
             effect={
               <>
@@ -358,6 +369,7 @@ function DeploymentActions({ deployment, plan }: DeploymentActionsProps) {
         verb="delete"
         object={path}
         isDestructive
+        disabledReason={denied ?? (inUse && 'other deployments use its outputs')}
         command={`konor delete deployment ${path}`}
         effect="The runner creates a plan that destroys all resources of this deployment. The plan appears on this page and waits until a publisher promotes it."
         act={() => send('DELETE', url)}
@@ -367,7 +379,9 @@ function DeploymentActions({ deployment, plan }: DeploymentActionsProps) {
 }
 
 /** Sends the digest of the displayed plan. Central rejects the approval if the plan has changed since. */
-function Promote({ deployment: { path, unknown, planDigest }, plan }: DeploymentActionsProps) {
+function Promote({ deployment, plan }: DeploymentActionsProps) {
+  const { path, unknown, planDigest } = deployment
+  const denied = usePermissionBlocker(`plan${path}`)
   const isUnread = unknown === undefined && plan === undefined
   const isDestructive =
     unknown !== undefined || (plan !== undefined && plan.counts.replace + plan.counts.destroy > 0)
@@ -376,11 +390,11 @@ function Promote({ deployment: { path, unknown, planDigest }, plan }: Deployment
       verb="promote"
       object={path}
       isDestructive={isDestructive}
-      disabledReason={isUnread ? 'the plan is still loading' : undefined}
+      disabledReason={denied ?? (isUnread ? 'the plan is still loading' : undefined)}
       command={`konor rollout promote ${path}`}
       effect={
         unknown === undefined ? (
-          plan && <ApprovalEffect plan={plan} />
+          plan && <ApprovalEffect {...{ deployment, plan }} />
         ) : (
           <>
             <UnknownChanges changes={unknown} />

@@ -11,6 +11,7 @@ import { type Column, Table, useUrlText } from '../../parts/table.tsx'
 import { deploymentHref, namesText, offerHref } from '../../parts/format-text.ts'
 import { DeploymentStatus, nextStepText, totalOf } from './deployment-status.tsx'
 import { KeywordFilter, Select } from '../../parts/inputs.tsx'
+import { receiversOf } from '../../../core/contract/deployment-settings.ts'
 
 /** Maps URL parameters to API parameters. */
 const FILTERS = {
@@ -45,7 +46,7 @@ const columns: readonly Column<DeploymentView>[] = [
   { title: 'Deployment', cell: ({ path }) => <a href={deploymentHref(path)}>{path}</a> },
   { title: 'State', cell: one => <DeploymentStatus of={one} /> },
   { title: 'Offer', cell: one => <OfferVersion of={one} /> },
-  { title: 'Groups', cell: one => namesText(one.for, 2) },
+  { title: 'Groups', cell: one => namesText(receiversOf(one), 2) },
   {
     title: 'Reason',
     cell: one => (

@@ -4,8 +4,11 @@ import {
   noteText,
   type ResourceChange,
 } from '../../../../actors/domain/engine-plan.ts'
-import type { EnginePlanView } from '../../../core/contract/deployment-views.ts'
+import type { DeploymentView, EnginePlanView } from '../../../core/contract/deployment-views.ts'
 import { plural } from '../../parts/format-text.ts'
+import { requestedChanges } from '../../../core/contract/deployment-settings.ts'
+import type { EntryDiff } from '../../../core/contract/diff-views.ts'
+import { EntryChanges } from '../../parts/diff.tsx'
 
 /** Shows an engine plan: destructive changes, other changes and the engine's output. */
 export function EnginePlan({ plan }: { readonly plan: EnginePlanView }) {
@@ -31,7 +34,7 @@ export function EnginePlan({ plan }: { readonly plan: EnginePlanView }) {
 function countsText({ counts }: EnginePlanView): string {
   const some = CHANGE_ACTIONS.filter(action => counts[action] > 0)
   return some.length === 0
-    ? 'No changes.'
+    ? 'No resource changes.'
     : `${some.map(action => `${counts[action]} to ${action}`).join(', ')}.`
 }
 
@@ -96,12 +99,34 @@ export function UnknownChanges({ changes }: { readonly changes: readonly Resourc
   )
 }
 
-export function ApprovalEffect({ plan }: { readonly plan: EnginePlanView }) {
+interface ApprovalEffectProps {
+  readonly deployment: DeploymentView
+  readonly plan: EnginePlanView
+}
+
+export function ApprovalEffect({ deployment, plan }: ApprovalEffectProps) {
   return (
     <>
       <DestructiveChanges plan={plan} />
       <Notes plan={plan} />
       <p>{countsText(plan)} The runner applies exactly this plan once it has all required approvals.</p>
+      <RequestedSettings changes={requestedChanges(deployment)} />
+    </>
+  )
+}
+
+/** Compares the requested settings with the running ones. An engine's plan does not show them. */
+export function RequestedSettings({ changes }: { readonly changes: readonly EntryDiff[] }) {
+  if (changes.length === 0) return null
+  return (
+    <>
+      <h3>Requested settings</h3>
+      <EntryChanges changes={changes} />
+      {changes.some(({ key, op }) => key === 'share' && op !== 'removed') && (
+        <p class="note warn">
+          The teams in share can use all outputs in their deployments, also sealed ones.
+        </p>
+      )}
     </>
   )
 }

@@ -26,7 +26,9 @@ export function Links({ names, hrefOf, countMax }: LinksProps) {
 }
 
 /** Shows a deployment's dependencies and dependents, and links to the impact of a change. */
-export function References({ of: { path, needs, usedBy, share } }: { readonly of: DeploymentView }) {
+export function References({ of }: { readonly of: DeploymentView }) {
+  const { path, needs, usedBy } = of
+  const { share } = of.runningSettings ?? of
   const links = (names: readonly string[]) => (
     <Links {...{ names }} hrefOf={deploymentHref} countMax={NAMED_MAX} />
   )

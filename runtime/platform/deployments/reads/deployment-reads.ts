@@ -1,7 +1,11 @@
 import type { JobContext } from '../../../../actors/job/context.ts'
 import { planText } from '../../../../actors/deployment/statechart.ts'
 import { healthyStatus } from '../../../../actors/deployment/instructions.ts'
-import { awaitsMerge, type DeploymentContext } from '../../../../actors/deployment/context.ts'
+import {
+  awaitsMerge,
+  type DeploymentContext,
+  type DeploymentSpec,
+} from '../../../../actors/deployment/context.ts'
 import { engineOf, type OfferSpec } from '../../../../actors/deployment/offer.ts'
 import { addressNamed, configSetAddress } from '../../../../actors/domain/address.ts'
 import { CLUSTER, jobAddress, deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
@@ -9,6 +13,7 @@ import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import { changesText, isDestructive } from '../../../../actors/domain/engine-plan.ts'
 import {
   type DeploymentOutcome,
+  type DeploymentSettings,
   type DeploymentView,
   type EnginePlanView,
   forgettingText,
@@ -57,6 +62,8 @@ import { engineCause, parseCause } from '../../../core/leader/parse-cause.ts'
 import { isOnlyCommitted } from '../../../../actors/domain/delivery.ts'
 import { holdOf } from './deployment-hold.ts'
 import { failedJobOf } from './failed-job.ts'
+import { settingChanges } from '../../../core/contract/deployment-settings.ts'
+import { layeringGroups } from '../output-paths.ts'
 
 const CONFLICT_HINT = 'To continue, revert the change in Git or approve overwriting it after you run'
 const NO_CHANGES = { add: 0, change: 0, replace: 0, destroy: 0 }
@@ -279,6 +286,8 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
   const { state, waitsFor, cause } = conditionOf(view, record)
   const failedJob = failedJobOf(view, stack)
   const behind = outdatedReason(view, record)
+  const running = stack.applied && settingsOf(stack.applied.spec)
+  const [layeredBy, dependents] = [layeringGroups(view, path, spec), dependentsOf(view, path)]
   const head = contextAt(view, addressNamed('deployment', path))?.head
   return {
     path,
@@ -288,12 +297,11 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     latest: declaredDocument(view, 'offer', spec.uses)?.head.version ?? offer.version,
     ...(stack.applied !== null && { running: stack.applied.offer.version }),
     ...(behind && { behind }),
-    ...(spec.upgrade && { upgrade: spec.upgrade }),
     ...(spec.version !== undefined && { pinned: true as const }),
-    with: spec.with ?? {},
-    for: spec.for ?? [],
-    share: spec.share ?? [],
-    ...(spec.prefix !== undefined && { prefix: spec.prefix }),
+    ...settingsOf(spec),
+    ...(running && settingChanges(running, settingsOf(spec)).length > 0 && { runningSettings: running }),
+    ...(layeredBy.length > 0 && { layeredBy }),
+    ...(dependents.some(({ isDeleting }) => !isDeleting) && { inUse: true as const }),
     state,
     ...(waitsFor !== undefined && { waitsFor, ...causeField(cause) }),
     ...holdOf(view, state, stack),
@@ -308,7 +316,7 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     ...(state === 'unknown' && { unknown: doubts.length > 0 ? doubts : (plan?.changes ?? []) }),
     ...deliveryField(stack),
     needs: neededPaths(stack),
-    usedBy: dependentsOf(view, path).map(user => user.path),
+    usedBy: dependents.map(user => user.path),
     job: stack.job,
     ...(failedJob !== undefined && { failedJob }),
     ...(outputs.job !== null && { rollout: outputs.job }),
@@ -316,6 +324,16 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     ...driftCheckFields(view, stack),
     by: declared.by,
     updatedAt: isoTime(head?.atMs ?? 0),
+  }
+}
+
+function settingsOf(spec: DeploymentSpec): DeploymentSettings {
+  return {
+    with: spec.with ?? {},
+    for: spec.for ?? [],
+    share: spec.share ?? [],
+    ...(spec.prefix !== undefined && { prefix: spec.prefix }),
+    ...(spec.upgrade && { upgrade: spec.upgrade }),
   }
 }
 

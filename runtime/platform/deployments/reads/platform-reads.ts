@@ -21,10 +21,11 @@ import { conditionOf } from './deployment-reads.ts'
 import { notFound } from '../../../server/central/reads/lookup.ts'
 import { pageOf } from '../../../server/central/reads/page-of.ts'
 import { holdOf } from './deployment-hold.ts'
+import { layeringGroups } from '../output-paths.ts'
 
 type Visibility = NonNullable<Parameters<PlatformReads['dependencies']>[1]>
 
-const ALL_VISIBLE: Visibility = { isShown: () => true, isOpen: () => true }
+const ALL_VISIBLE: Visibility = { isShown: () => true, isOpen: () => true, isListed: () => true }
 
 export function createPlatformReads(positioned: PositionedState): PlatformReads {
   const quotas: PlatformReads['quotas'] = (page, keep = () => true) => {
@@ -117,6 +118,7 @@ function graphOf(view: StateView, paths: readonly string[], visibility: Visibili
     if (record === undefined) return []
     const stack = contextOf(record)
     const { uses, for: groups = [] } = stack.declared.spec
+    const layering = layeringGroups(view, path, stack.declared.spec).filter(name => visibility.isListed(name))
     for (const to of needed(path)) edges.push({ from: path, to, outputs: outputsOf(stack, to) })
     const { state } = conditionOf(view, record)
     const isOpen = visibility.isOpen(path)
@@ -130,7 +132,7 @@ function graphOf(view: StateView, paths: readonly string[], visibility: Visibili
       uses,
       state,
       step,
-      for: isOpen ? groups : [],
+      for: isOpen ? [...groups, ...layering] : [],
       ...(held !== undefined && { held }),
       ...(isOpen && neededPaths(stack).some(one => !visibility.isShown(one)) && { needsOthers: true }),
     }

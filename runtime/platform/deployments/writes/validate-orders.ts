@@ -23,6 +23,7 @@ import { quotasExceeded } from '../quotas.ts'
 import { denialsOf, denialText } from '../../rules/rules.ts'
 import { checkOrder } from '../../access-rules.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
+import { layeringAfter } from '../output-paths.ts'
 
 /**
  * Returns the violations that would reject these Deployments. They are valid only if a dry run of their apply also
@@ -60,7 +61,15 @@ export async function validateOrders(
           (thrown: unknown) => violationsIn(thrown, { check: 'order' }),
         )
   const valid = violations.length === 0
-  return { valid, violations, order: valid ? creationOrder(found.orders) : [] }
+  const layeredBy = [
+    ...new Set(found.orders.flatMap(one => layeringAfter(leader.view, caller.principal, one))),
+  ]
+  return {
+    valid,
+    violations,
+    order: valid ? creationOrder(found.orders) : [],
+    ...(layeredBy.length > 0 && { layeredBy }),
+  }
 }
 
 /**

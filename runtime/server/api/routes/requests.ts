@@ -333,7 +333,11 @@ export function whoAmIRoute(app: FastifyInstance, { control }: ApiContext): void
     access: 'filtered-command',
     tag: 'keys',
     summary: "Get the caller's identity and permissions",
-    query: query({ about: text('an address: `group/NAME`, `node/NAME`, `key/NAME` or `configset/PATH`') }),
+    query: query({
+      about: text(
+        'an address: `group/NAME`, `node/NAME`, `key/NAME`, `configset/PATH`, `deployment/PATH`, or `plan/PATH` for the approval of a plan',
+      ),
+    }),
     answers: { 200: whoSchema },
     async handler(request) {
       const caller = callerOf(request)

@@ -16,7 +16,7 @@ import {
   prepareApplySliced,
   prepareEntriesSliced,
 } from '../../../core/leader/prepare/prepare-apply.ts'
-import { type DeclareBody, ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
+import { ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { unmatchedSelectorWarnings, departureWarningsOf, movesOf } from '../../../core/leader/selection.ts'
 import { likelyMistakes } from '../../../core/governance/likely-mistakes.ts'
 import { firstHiddenSet } from '../../../core/governance/reader.ts'
@@ -48,6 +48,7 @@ import { type AmendApply, applyOrRequest } from './pipeline-requests.ts'
 import { isPipeline } from '../../../core/leader/prepare/manifests/urgent-applies.ts'
 import { loadAhead } from './load-ahead.ts'
 import { baseWarnings } from './base-warnings.ts'
+import { stoppedJobWarnings } from './stopped-jobs.ts'
 
 type DeclarationWrites = Pick<
   ControlWrites,
@@ -114,7 +115,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
         return prepared
       })
       return withWarnings(job, [
-        ...stoppedWarnings(prepared),
+        ...stoppedJobWarnings(leader.view, caller.principal, prepared),
         ...baseWarnings(change, prepared?.from, leader, caller.principal),
         ...undeliveredPathWarnings(leader.view, job, [change.path]),
         ...layerWarnings(prepared?.from, leader, caller.principal),
@@ -168,15 +169,6 @@ async function applyDocuments(
     ...broken,
     ...(await remainingPlainSecrets(leader, sets)),
   ])
-}
-
-/** A restored version stops the jobs that it rolls back. No job delivers their changes of other paths. */
-function stoppedWarnings(prepared: Prepared | undefined): readonly string[] {
-  const { undone = [] } = (prepared?.input.body ?? {}) as Pick<DeclareBody, 'undone'>
-  return undone.map(
-    id =>
-      `job ${id} was stopped. If it has other changes, they stay declared: run konor job undo ${id} to remove them, or konor rollout retry GROUP to roll them out`,
-  )
 }
 
 function entriesJob(context: WritesContext, change: EntryChange, caller: Caller) {

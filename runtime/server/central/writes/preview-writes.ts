@@ -22,6 +22,7 @@ import { proposalFor } from './pipeline-requests.ts'
 import { undoWarnings } from './undo-warnings.ts'
 import { previewWaves } from '../../../core/leader/prepare/delivery/preview-waves.ts'
 import { withProtection } from '../protection/preview-protection.ts'
+import { replacedJobWarnings, stoppedJobs, stoppedJobWarnings } from './stopped-jobs.ts'
 
 /** Parses manifests and runs the checks that an apply by this caller runs before preparation. */
 export type CheckSources = (
@@ -153,10 +154,15 @@ export async function previewJob<Made extends PreparedApply>(
 ): Promise<DiffView> {
   const made = await dryRunJob(context, submission, preparation => {
     const prepared = prepare(preparation)
-    return { ...prepared, diff: prepared.from && jobDiffOf(preparation, prepared.from) }
+    return {
+      ...prepared,
+      diff: prepared.from && jobDiffOf(preparation, prepared.from, stoppedJobs(preparation.view, prepared)),
+    }
   })
   if (made.diff === undefined) throw viewDenied('some of the affected resources')
   const warnings = [
+    ...stoppedJobWarnings(context.leader.view, submission.caller.principal, made),
+    ...replacedJobWarnings(context.leader.view, submission.caller.principal, made),
     ...(await undoWarnings(context.leader.view, submission.caller.principal, made)(context.leader)),
     ...warningsOf(made),
     ...layerWarnings(made.from, context.leader, submission.caller.principal),

@@ -57,8 +57,15 @@ export function previewOf(
   }
 }
 
-/** Like the diff of `previewOf`. It also lists the values that the job removes from a candidate's nodes. */
-export function jobDiffOf(preparation: Preparation, from: NonNullable<PreparedApply['from']>): DiffView {
+/**
+ * Like the diff of `previewOf`. It also lists the values that the job removes from a candidate's nodes. The candidate
+ * of a `stopped` job loses all of its changes.
+ */
+export function jobDiffOf(
+  preparation: Preparation,
+  from: NonNullable<PreparedApply['from']>,
+  stopped: readonly string[],
+): DiffView {
   const declared = new Set(
     diffOf(preparation, [], from).sets.flatMap(({ changes }) => changes.map(({ key }) => key)),
   )
@@ -74,9 +81,10 @@ export function jobDiffOf(preparation: Preparation, from: NonNullable<PreparedAp
       { layers: one.after, layering: one.layering, seals: preparation.seals },
     )
     const listed = new Set(one.diff.map(({ key }) => key))
+    const isStopped = stopped.includes(candidate.job)
     const withDeclaredChanges = (changes: typeof one.diff) => [
       ...one.diff,
-      ...changes.filter(({ key }) => declared.has(key) && !listed.has(key)),
+      ...changes.filter(({ key }) => (isStopped || declared.has(key)) && !listed.has(key)),
     ]
     return {
       ...one,

@@ -43,6 +43,7 @@ import type { DeferredWarnings } from './returning-values.ts'
 import { rollbackWarnings } from './undo-warnings.ts'
 import { retryUndo } from './retry-undo.ts'
 import { undoAdvice } from '../../../core/leader/output-jobs.ts'
+import { stoppedJobWarnings } from './stopped-jobs.ts'
 
 /** Controls rollouts and jobs. These writes never queue behind the rollout that they control. */
 export function rolloutWrites(context: WritesContext): RolloutWrites {
@@ -155,7 +156,12 @@ async function undoJob(context: WritesContext, id: string, caller: Caller): Prom
   const job = await submitJob(context, submission, preparation => {
     const prepared = prepareUndo(preparation, submission)
     const moves = movesOf(preparation.view, declaredGroups(prepared.from?.declared ?? []))
-    warnings = [...prepared.warnings, ...(prepared.from?.warnings ?? []), ...departureWarningsOf(moves)]
+    warnings = [
+      ...stoppedJobWarnings(preparation.view, caller.principal, prepared),
+      ...prepared.warnings,
+      ...(prepared.from?.warnings ?? []),
+      ...departureWarningsOf(moves),
+    ]
     earlier = prepared.earlier
     if (earlier === undefined) return prepared
     throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `job ${earlier} has already undone job ${id}`)

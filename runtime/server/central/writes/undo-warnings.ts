@@ -16,6 +16,8 @@ import { readerOf } from '../../../core/governance/reader.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { withBlobs } from './preview.ts'
 import { deploymentEditWarnings } from './deployment-edits.ts'
+import { flagStatus } from '../../../core/contract/flag-status.ts'
+import type { Entries } from '../../../core/manifest/manifest-document.ts'
 
 /** Returns the warnings that compare a job with `view`, the state before it. */
 export function undoWarnings(view: StateView, principal: string, prepared: PreparedApply): DeferredWarnings {
@@ -89,8 +91,20 @@ function writtenSets(view: StateView, job: JobInput, from: PreparedApply['from']
       const [head] = versionsAt(view, path)
       return head ? { path, entries: entriesDigest(head), group: job.groups[0] } : []
     })
-  const edited = new Map(job.edits?.map(({ path, set, remove }) => [path, new Set([...set, ...remove])]))
+  const edited = new Map(job.edits?.map(({ path, set, remove }) => [path, [...set, ...remove]]))
+  // A kill switch is meant to be used again after its undo.
+  const isKillSwitch = (value: unknown): boolean =>
+    job.immediate === 'urgent' && flagStatus(value).status === 'off'
+  const keysOf = (path: string, entries: Entries): ReadonlySet<string> | undefined => {
+    const keys = edited.get(path)
+    return keys && new Set(keys.filter(key => !isKillSwitch(entries[key])))
+  }
   return (from?.declared ?? [])
     .filter(document => document.kind === 'ConfigSet')
-    .map(({ path, entries }) => ({ path, entries, keys: edited.get(path), merge: from?.merges?.get(path) }))
+    .map(({ path, entries }) => ({
+      path,
+      entries,
+      keys: keysOf(path, entries),
+      merge: from?.merges?.get(path),
+    }))
 }

@@ -71,6 +71,8 @@ const PROBE_INPUTS: Readonly<
 > = {
   group: group => ({ route: 'control', body: { group } }),
   deployment: path => ({ route: 'steer-stack', body: { path: `/${path}`, action: 'abort' } }),
+  // The approval of a deployment's plan.
+  plan: path => ({ route: 'steer-stack', body: { path: `/${path}`, action: 'promote' } }),
   upgrade: offer => ({ route: 'steer-upgrade', body: { offer } }),
   key: name => ({ route: 'create-key', body: { name } }),
   node: node => ({ route: 'drain-node', body: { node } }),

@@ -100,7 +100,7 @@ test("restoring staging's ConfigSet stops the same job's change of production", 
     { path: '/staging', set: {}, remove: [], isRollback: true },
     ADMIN,
   )
-  t.regex(warnings?.join() ?? '', new RegExp(`job ${job} was stopped`))
+  t.regex(warnings?.join() ?? '', new RegExp(`stops job ${job}`))
   await pipeline.finish()
   t.deepEqual(await pipeline.valuesOf('limit'), [undefined, undefined, undefined])
 })
