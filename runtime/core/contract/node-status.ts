@@ -1,8 +1,9 @@
-import type { GroupNodeView, NodeView } from './views.ts'
+import type { GroupNodeView } from './group-views.ts'
 
 /**
  * A node's status for one revision, most urgent first. `has it` means that the agent serves the revision. `applied`,
- * `gone`, `unhealthy` and `stale` describe a process. `harmed` means that the node has applied a candidate which harms it.
+ * `gone`, `unhealthy` and `stale` describe a process.
+ * `harmed` means that the node has applied a candidate which harms it.
  */
 export const NODE_ROLLOUT_STATUSES = [
   'refused',
@@ -50,11 +51,12 @@ export function urgencyOf(status: NodeRolloutStatus): number {
   return NODE_ROLLOUT_STATUSES.indexOf(status)
 }
 
+interface NodeWithStatuses extends Pick<GroupNodeView, 'liveness'> {
+  readonly groups: readonly { readonly status?: NodeRolloutStatus }[]
+}
+
 /** Returns a node's most urgent status among its groups, or its liveness if it has no group. */
-export function overallStatus({
-  liveness,
-  groups,
-}: Pick<NodeView, 'liveness' | 'groups'>): NodeRolloutStatus {
+export function overallStatus({ liveness, groups }: NodeWithStatuses): NodeRolloutStatus {
   return (
     groups.flatMap(({ status }) => status ?? []).sort((a, b) => urgencyOf(a) - urgencyOf(b))[0] ?? liveness
   )

@@ -46,7 +46,6 @@ export function EnvironmentRow({ of, rollout, counts, children }: EnvironmentRow
   const evidence = open?.evidence ?? of.evidence
   const tone = evidence === undefined ? 'quiet' : toneOf(evidence.result)
   const activity = phase === 'rolling' && open && isBaking(open.phase) ? 'Baking on' : ACTIVITIES[phase]
-  const delivered = outcome === 'committed' ? deliveredNodes(of, counts) : undefined
   const worst = evidence?.requests?.worst
   // A row has one set of numbers. The table has no refusals or durations, so their finding replaces it.
   const finding = worst === undefined ? findingOf(of, open, evidence) : undefined
@@ -64,12 +63,12 @@ export function EnvironmentRow({ of, rollout, counts, children }: EnvironmentRow
               <Status is={evidence.result} />
               <span>
                 <strong>
-                  {activity ?? 'Reached'} {reachText(delivered ?? evidence.nodes)}.
+                  {activity ?? 'Reached'} {reachText(reachOf(of, evidence, counts))}.
                 </strong>{' '}
                 {basisText(evidence.basis)}.
               </span>
             </p>
-            <WaveBar nodes={delivered ?? evidence.nodes} sizes={open?.waveSizes} />
+            <WaveBar nodes={reachOf(of, evidence, counts)} sizes={open?.waveSizes} />
           </>
         )}
         {worst !== undefined && (
@@ -102,14 +101,16 @@ export function EnvironmentRow({ of, rollout, counts, children }: EnvironmentRow
 }
 
 /** A change commits without its unreachable nodes, so the row counts those that have it now. */
-function deliveredNodes(
-  { delivery }: GroupOutcome,
+function reachOf(
+  { outcome, delivery }: GroupOutcome,
+  { nodes }: RolloutEvidence,
   counts: GroupView['counts'] | undefined,
-): RolloutEvidence['nodes'] | undefined {
+): RolloutEvidence['nodes'] {
+  if (outcome !== 'committed') return nodes
   if (delivery !== undefined) return { reached: delivery.withValues, total: delivery.nodes }
   return counts && counts.has < countedNodes(counts)
     ? { reached: counts.has, total: countedNodes(counts) }
-    : undefined
+    : nodes
 }
 
 function reachText({ reached, total }: RolloutEvidence['nodes']): string {

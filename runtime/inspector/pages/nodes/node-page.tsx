@@ -185,7 +185,7 @@ function NodeActions({
   )
 }
 
-/** The agent's measurements. They can add a problem, but only the node's status says that it is well. */
+/** The agent's measurements. They can report a problem, but are no evidence that its processes work. */
 function Health({ path }: { readonly path: string }) {
   const health = useResource<NodeHealthView>(`${path}/health?resolution=10s`)
   return (

@@ -13,7 +13,7 @@ import { oncePerKey } from '../../../lib/collections/once-per-key.ts'
 import { cohortOf, revisionOf, statusFacts } from './group-reads.ts'
 import { evidenceOf } from './rollout-evidence.ts'
 
-/** Returns the function that gives a node's current status in a group, for every view. It must not outlast a request. */
+/** Returns a function that computes a node's current status in a group. It must not outlast a request. */
 export function nodeStatuses(view: StateView): (sub: ActorRecord<'sub'>) => NodeRolloutStatus {
   const rolloutOf = oncePerKey((name: string) => {
     const record = view.get(groupAddress(name))
