@@ -52,7 +52,7 @@ async function requestsAt(ben: ApiCall, path: string): Promise<readonly RequestV
 }
 
 const sealsAnyValue: Scenario = async (t, { ben, person, page }) => {
-  await ben('PATCH', 'config/mail/', { set: { sender: 'shop', db: 'zq-81-Kd93-xLm2' }, seal: ['db'] }, WAIT)
+  await ben('PATCH', 'config/mail/', { set: { sender: 'shop', db: 'zq81Kd93xLm2Pw' }, seal: ['db'] }, WAIT)
   await person.goTo('/config/mail')
   await button(page, 'Edit sender').click()
   await field(page, 'Seal sender').check()
@@ -60,7 +60,7 @@ const sealsAnyValue: Scenario = async (t, { ben, person, page }) => {
   await field(page, 'Seal greeting').check()
   await addKey(page, 'api-token', 'not-a-real-one-1')
   await field(page, 'Seal api-token').uncheck()
-  await addKey(page, 'copy', 'with zq-81-Kd93-xLm2')
+  await addKey(page, 'copy', 'with zq81Kd93xLm2Pw')
   await field(page, 'Seal copy').and(page.locator(':checked')).waitFor()
   await page.getByLabel('Message').fill('seal the sender')
   await page.getByRole('link', { name: 'Jobs', exact: true }).click()
@@ -68,11 +68,11 @@ const sealsAnyValue: Scenario = async (t, { ben, person, page }) => {
   t.is(await page.getByLabel('Message').inputValue(), 'seal the sender')
   await person.waitForText('Earlier versions still have the plain value of sender')
   await isAccessible(t, person, 'seal')
-  t.notRegex(await person.clickAndConfirm('Apply'), /4711|zq-81/)
+  t.notRegex(await person.clickAndConfirm('Apply'), /4711|zq81/)
   t.deepEqual(await stored(ben, '/mail/sender'), ['shop', true])
   t.deepEqual(await stored(ben, '/mail/greeting'), ['4711', true])
   t.deepEqual(await stored(ben, '/mail/api-token'), ['not-a-real-one-1', false])
-  t.deepEqual(await stored(ben, '/mail/copy'), ['with zq-81-Kd93-xLm2', true])
+  t.deepEqual(await stored(ben, '/mail/copy'), ['with zq81Kd93xLm2Pw', true])
 }
 
 const storesTextAsTyped: Scenario = async (t, { ben, person, page }) => {
