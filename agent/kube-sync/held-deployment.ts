@@ -3,14 +3,18 @@
 import { isDeepStrictEqual } from 'node:util'
 import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
-import { HELD, markersOf, templateOf } from './canary-template.ts'
+import { HELD, markersOf, templateOf, whyNoExtraPod } from './canary-template.ts'
 import { type Copy, originalName } from './copies.ts'
+import { isUnschedulable } from './default-canary.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
 import { isLive, isReady } from './pod-failures.ts'
 import { outdatedIn, targetOf } from './references.ts'
 import { type Blocker, countsOf, isPaused, isPodOf, labelOf } from './workloads.ts'
 
 const HASH_LABEL = 'pod-template-hash'
+const DESIRED_REPLICAS = 'deployment.kubernetes.io/desired-replicas'
+/** On a ReplicaSet with an extra pod: the ConfigMap of the binding that added it. */
+const SURGE = 'konorkestra/surge'
 /** The default `maxUnavailable` of Kubernetes. */
 const UNAVAILABLE_SHARE = 0.25
 /** A chart changes such an annotation with each edit of its ConfigMap. */
@@ -126,7 +130,7 @@ export class HeldDeployment {
         // With another number here, the controller would only ever scale this Deployment.
         {
           op: 'add',
-          path: '/metadata/annotations/deployment.kubernetes.io~1desired-replicas',
+          path: `/metadata/annotations/${DESIRED_REPLICAS.replace('/', '~1')}`,
           value: String(replicas),
         },
       ])
@@ -135,8 +139,13 @@ export class HeldDeployment {
     if (hasPatched) return blocker
     const live = pods.filter(pod => isPodOf(deployment, pod) && isLive(pod))
     const outdated = live.filter(pod => outdatedIn(pod, copies).length > 0)
-    const unavailable = Math.max(0, replicas - live.filter(isReady).length)
-    const spare = Math.max(1, Math.floor(UNAVAILABLE_SHARE * replicas)) - unavailable
+    const hasSurge = await this.#surge(copies[0]?.original ?? '', outdated.length > 0, namespace)
+    // A mitigation must not wait for room in the cluster.
+    const isFull =
+      live.some(isUnschedulable) ||
+      newest?.status?.conditions?.some(({ type }) => type === 'ReplicaFailure') === true
+    const unavailableMax = Math.max(hasSurge && !isFull ? 0 : 1, Math.floor(UNAVAILABLE_SHARE * replicas))
+    const spare = live.filter(isReady).length - replicas + unavailableMax
     const replaced = [
       ...outdated.filter(pod => !isReady(pod)),
       ...outdated.filter(isReady).slice(0, Math.max(0, spare)),
@@ -146,6 +155,31 @@ export class HeldDeployment {
       print(`deleted pod ${name}, because its held Deployment has other values`)
     }
     return outdated.length > 0 ? blocker : undefined
+  }
+
+  /** Adds or removes one extra pod, as a rolling update would. Returns false if the Deployment can have none. */
+  async #surge(configMap: string, isNeeded: boolean, namespace: NamespaceApi): Promise<boolean> {
+    const [only, ...others] = this.#active
+    // An interrupted rolling update has its own extra pods.
+    if (only === undefined || others.length > 0 || whyNoExtraPod(this.#deployment) !== undefined) return false
+    const { replicas } = countsOf(this.#deployment)
+    const { [SURGE]: owner, ...annotations } = only.metadata.annotations ?? {}
+    if (replicas === 0) return false
+    const isExact = only.spec?.['replicas'] === replicas
+    const isScaling = annotations[DESIRED_REPLICAS] !== String(replicas)
+    // After a scale-up by one, the controller finds nothing to scale. With the old number, it would never roll out.
+    const isDue = isScaling || isNeeded ? isExact : owner === configMap
+    const value = {
+      ...annotations,
+      [DESIRED_REPLICAS]: String(replicas),
+      ...(isNeeded && { [SURGE]: configMap }),
+    }
+    if (isDue)
+      await namespace.patchSpec(only, [
+        { op: 'replace', path: '/spec/replicas', value: isNeeded ? replicas + 1 : replicas },
+        { op: 'add', path: '/metadata/annotations', value },
+      ])
+    return true
   }
 }
 

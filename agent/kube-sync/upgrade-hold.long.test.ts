@@ -194,6 +194,39 @@ withKubernetes('an upgrade passes or fails as a whole, and a kill switch passes 
   )
 })
 
+withKubernetes('a kill switch interrupts no held single replica, and waits for no quota', async t => {
+  const bound = await released(t, 'single', { deployment: 'web', for: '2s' })
+  const { helm, until, untilEvent, call, list, set, statuses } = bound
+  t.is(await helm('v2 bad two'), 'succeeded')
+  await untilEvent('RolledBack')
+  await call('PATCH', 'deployments/web/scale', { spec: { replicas: 1 } })
+  const untilOnePod = () => until('one pod is left', async () => (await list('pods')).length === 1)
+  const names = async () => (await list('pods')).map(({ metadata }) => metadata.name)
+  await untilOnePod()
+
+  const hard = { pods: '1' }
+  await call('POST', 'resourcequotas', { metadata: { name: 'full' }, spec: { hard } })
+  await call('PATCH', 'resourcequotas/full/status', { status: { hard, used: hard } })
+  const switching = set('SWITCH=off', '--urgent', '--message=incident')
+  await until('the old pod makes room', async () => (await names()).length === 0)
+  await call('DELETE', 'resourcequotas/full')
+  t.like(await switching, { code: 0 })
+  await untilOnePod()
+
+  const [first = ''] = await names()
+  statuses.set('slow', { ready: false })
+  const setting = set('MODE=slow', '--urgent', '--message=incident')
+  await until('a second pod starts beside the first', async () => (await names()).length === 2)
+  await bound.stop()
+  await call('PATCH', 'deployments/web/scale', { spec: { replicas: 2 } })
+  bound.start()
+  await until('the extra pod outlasts a scale-up', async () => (await names()).length === 3)
+  t.true((await names()).includes(first))
+  statuses.delete('slow')
+  t.like(await setting, { code: 0 })
+  t.false((await names()).includes(first))
+})
+
 withKubernetes('without kube-sync, only an edit waits, and kubectl releases it', async t => {
   const bound = await released(t, 'down', { deployment: 'web', for: '2s' })
   const { helm, tool, until, untilPods, untilEvent, starts, call, list } = bound
