@@ -83,11 +83,13 @@ const storesTextAsTyped: Scenario = async (t, { ben, person, page }) => {
   await addKey(page, 'password', '12345678')
   await addKey(page, 'needs-password', 'true')
   await addKey(page, 'settings.json', file)
+  await addKey(page, 'credentials', file)
   await person.clickAndConfirm('Apply')
   t.deepEqual(await stored(ben, '/typed/api-secret'), ['"quoted-secret-1"', true])
   t.deepEqual(await stored(ben, '/typed/password'), ['12345678', true])
   t.deepEqual(await stored(ben, '/typed/needs-password'), [true, false])
   t.deepEqual(await stored(ben, '/typed/settings.json'), [file, false])
+  t.deepEqual(await stored(ben, '/typed/credentials'), [file, true])
 }
 
 const keepsSecretsOutOfAManifest: Scenario = async (t, { ben, person, page }) => {

@@ -24,12 +24,15 @@ export function typedTextOf(value: unknown): TypedText {
   return { type: 'JSON', text: JSON.stringify(value, null, 2) }
 }
 
+/** A flag, a secret reference and a sealed value work only as maps. */
+const RESERVED_MAP = /^\s*\{\s*"\$(?:flag|secret|sealed)"/
+
 /** A file stays text, as in the CLI. So does a secret, because its mask would hide lost quotes or a changed type. */
 export function inContextOf<Text extends TypedText>(name: string, typed: Text, isSecret: boolean): Text {
   const { type, text, seal } = typed
   if (type !== 'auto') return typed
   const isHidden = isSecret || seal === true || isLikelySecret(name, text)
-  return { ...typed, isVerbatim: syntaxOf(name) !== undefined || (isHidden && !/^\s*[[{]/.test(text)) }
+  return { ...typed, isVerbatim: syntaxOf(name) !== undefined || (isHidden && !RESERVED_MAP.test(text)) }
 }
 
 /** Whether the value looks like a secret or will, so that it is hidden from the first character. */
