@@ -3,7 +3,6 @@ import { MESSAGE_LENGTH_MAX } from '../../../core/contract/change-message.ts'
 import { flagStatus } from '../../../core/contract/flag-status.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import { openPage } from '../../app/route.ts'
-import { useResource } from '../../data/resource.ts'
 import { createStore, type Store, useStore } from '../../data/store.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
 import { Action } from '../../parts/action.tsx'
@@ -12,7 +11,7 @@ import { Loaded } from '../../parts/panel.tsx'
 import { type JobWrite, Preview, sendWrite } from '../../parts/previewed-action.tsx'
 import { type Draft, draftName, partOf, withoutSecrets } from './edits.ts'
 import { useSchema, secretsOf } from './secrets.ts'
-import type { SetPage } from './set-page.ts'
+import { type SetPage, useSetPage } from './set-page.ts'
 import { turnedOff } from './turned-off.ts'
 import { parseTypedText } from './typed-value.ts'
 import { URGENT_EFFECT } from './review.tsx'
@@ -48,10 +47,9 @@ export function TurnOffFlag({ path, name, isHidden = false }: TurnOffFlagProps) 
 }
 
 function Dialog(props: DialogProps) {
-  const route = `/config${props.path}/?limit=1000`
-  const head = useResource<SetPage>(route)
+  const head = useSetPage(props.path)
   const version = head.data && sourceVersion(head.data, props.name)
-  const earlier = useResource<SetPage>(version === undefined ? undefined : `${route}&version=${version}`)
+  const earlier = useSetPage(version === undefined ? undefined : props.path, version)
   const [reason, setReason] = useState('')
   return (
     <>
