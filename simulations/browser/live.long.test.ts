@@ -183,6 +183,7 @@ const countsDeadNode: Step = async (t, { cluster, person, page }) => {
   await person.waitForText(/Committed on [12] of 3 nodes/)
   await person.goTo('/flags')
   await page.getByRole('row').filter({ hasText: 'wrap' }).getByText('delivered to 2 of 3 nodes').waitFor()
+  t.notRegex(await page.getByRole('row').filter({ hasText: 'beta' }).innerText(), /delivered to/)
   await inspect(t, person, 'flags')
 }
 

@@ -17,6 +17,8 @@ import { type LayerReading, layersOf, mayRead } from './revision-layers.ts'
 const SCANNED_BYTES_MAX = DECODED_BYTES_MAX / 2
 /** A list ends after this many pairs of a flag and a group. */
 const USES_MAX = 20_000
+/** Nodes on further old revisions of a group count as lacking every flag's status. */
+const COMPARED_REVISIONS_MAX = 3
 
 /** Lists the unsealed flags of the ConfigSets at or below a path, with their status in the groups that use those. */
 export async function listFlags(reading: LayerReading, below: string): Promise<FlagsView> {
@@ -78,7 +80,7 @@ type KeyedUse = FlagUse & { readonly key: string }
 /** A variant or the candidate has its own entry only where it differs. */
 async function usesIn(
   reading: LayerReading,
-  { name: group, committed, candidate }: GroupContext,
+  { name: group, committed, candidate, revisions }: GroupContext,
   isListed: (path: string) => boolean,
 ): Promise<readonly KeyedUse[]> {
   const usesOf = async (content: GroupRevision | null): Promise<readonly KeyedUse[]> => {
@@ -108,18 +110,31 @@ async function usesIn(
   const changing = next
     .filter(use => !known.has(idOf(use)))
     .map(use => ({ ...use, candidate: true as const }))
-  const reach = current.length > 0 && reachOf(reading, group, committed?.revision ?? 0)
-  return [...withoutInherited(current).map(use => ({ ...use, ...reach })), ...withoutInherited(changing)]
+  const served = current.length === 0 ? [] : servedRevisions(reading, group)
+  const behind = Map.groupBy(
+    served.filter(revision => revision < (committed?.revision ?? 0)),
+    revision => revision,
+  )
+  const lacking = new Map<string, number>()
+  for (const [at, [revision, nodes]] of [...behind].entries()) {
+    const content = at < COMPARED_REVISIONS_MAX ? revisions.find(one => one.revision === revision) : undefined
+    const earlier = new Set((await usesOf(content ?? null)).map(idOf))
+    for (const key of new Set(current.filter(use => !earlier.has(idOf(use))).map(use => use.key)))
+      lacking.set(key, (lacking.get(key) ?? 0) + nodes.length)
+  }
+  const withReach = (use: KeyedUse): KeyedUse => {
+    const [missing, total] = [lacking.get(use.key), served.length]
+    return missing === undefined ? use : { ...use, nodes: { delivered: total - missing, total } }
+  }
+  return [...withoutInherited(current).map(withReach), ...withoutInherited(changing)]
 }
 
-/** A node keeps serving its flags while it is unreachable or drained. */
-function reachOf({ view }: LayerReading, group: string, revision: number): Pick<FlagUse, 'nodes'> {
-  const served = view
+/** Returns one revision for each node. A node keeps serving its flags while it is unreachable or drained. */
+function servedRevisions({ view }: LayerReading, group: string): readonly number[] {
+  return view
     .listBelow(`sub/${group}/`)
     .filter(sub => !isDone(sub) && !isInState(sub, 'absent'))
     .flatMap(sub => contextOf(sub).active ?? [])
-  const delivered = served.filter(active => active >= revision).length
-  return delivered < served.length ? { nodes: { delivered, total: served.length } } : {}
 }
 
 /** Drops the variants that get a flag from the same layer as the nodes without overrides. */
