@@ -5,6 +5,7 @@ import {
   type FoundView,
   type SearchView,
 } from '../../../core/contract/overview-views.ts'
+import { overallStatus } from '../../../core/contract/node-status.ts'
 import type { RequestView } from '../../../core/contract/request-views.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { JobView } from '../../../core/contract/views.ts'
@@ -40,9 +41,13 @@ export async function search(searched: SearchInput, text: string, limit: number)
   if (words.length === 0) return { items: [], counts: {}, unseen: [] }
   const { reads } = searched
   const { candidates, unseen } = candidatesOf(searched)
+  // Only the results get a status, because it is costly. No `await` comes first, so their nodes still exist.
+  const nodes = best('node', candidates.node ?? [], words, limit)
+  const nodeItems = nodes.items.map(one => ({ ...one, state: overallStatus(reads.node(one.name)) }))
   const keys = await reads.findKeys(words, limit)
   const deployments = await reads.deployments({ limit }, { search: text })
   const found: Partial<Record<FoundKind, Found>> = {
+    node: { items: nodeItems, count: nodes.count },
     key: keys,
     deployment: {
       items: deployments.items.map(({ path, state, uses }) => ({
@@ -83,11 +88,7 @@ function candidatesOf({ reads, keys, requests }: SearchInput) {
   }
   const candidates: Partial<Record<FoundKind, readonly Candidate[]>> = {
     group: lists.groups.items.map(({ name, state, labels }) => ({ name, state, words: pairs(labels) })),
-    node: reads.nodeBriefs().map(({ name, liveness, labels }) => ({
-      name,
-      state: liveness,
-      detail: pairs(labels).join(' '),
-    })),
+    node: reads.nodeBriefs().map(({ name, labels }) => ({ name, detail: pairs(labels).join(' ') })),
     configset: lists.ConfigSets.items.map(({ path }) => ({ name: path })),
     offer: lists.offers.items.map(({ name, about }) => ({ name, detail: about })),
     policy: lists.policies.items.map(({ name }) => ({ name })),
