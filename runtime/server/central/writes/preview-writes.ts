@@ -235,7 +235,7 @@ async function withWarnings(
   const warnings = [
     ...(made.needsRequest && made.obstacle === undefined
       ? [NEEDS_REQUEST, ...continuingJobWarnings(view, declarationOf(made.input).job)]
-      : []),
+      : replacedJobWarnings(view, principal, made)),
     ...(await undoWarnings(view, principal, made)(context.leader)),
     ...(preview.diff.warnings ?? []),
     ...(await existingValueWarnings(context, caller, from, rulesChanged(view, documents))),

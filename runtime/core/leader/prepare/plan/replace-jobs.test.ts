@@ -21,6 +21,14 @@ test('a correction during a soak keeps the value out of production, and delivers
   t.like(pipeline.view(bad), { state: 'succeeded', groups: pipeline.view(fix).groups })
 })
 
+test('the preview of a manifest names the job that it replaces', async t => {
+  const pipeline = await Pipeline.start(t)
+  const first = await pipeline.core.apply(ENVIRONMENTS.replace('pool: 1', 'pool: 666'))
+  const text = ENVIRONMENTS.replace('pool: 1', 'pool: 12')
+  const { diff } = await pipeline.writes.dryRun([{ file: 'fix.yaml', text }], {}, ADMIN)
+  t.regex(String(diff.warnings), new RegExp(`replaces job ${first}`))
+})
+
 test('replaced jobs fail or are cancelled with the last job', async t => {
   const pipeline = await Pipeline.start(t)
   const write = async (...values: number[]) => {
