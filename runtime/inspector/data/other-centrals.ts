@@ -120,13 +120,15 @@ async function firstReachable(centrals: readonly CentralView[]): Promise<Central
 async function isReachable(url: string): Promise<boolean> {
   try {
     const signal = AbortSignal.timeout(HEALTH_TIMEOUT_MS)
-    const { status } = await fetch(`${url}/health`, {
+    const response = await fetch(`${url}/health`, {
       mode: new URL(url).origin === location.origin ? 'same-origin' : 'no-cors',
       cache: 'no-store',
       signal,
     })
+    // The request stays open until its body is read.
+    await response.arrayBuffer()
     // A proxy reports a missing central with a 5xx status. An opaque response has the status 0.
-    return status < 500
+    return response.status < 500
   } catch {
     return false
   }
