@@ -14,6 +14,7 @@ import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
 import { isLive, isReady } from './pod-failures.ts'
 import type { ServingPod } from './pod-requests.ts'
 import { idOf, outdatedIn, referencesTo, uses } from './references.ts'
+import type { Digests } from './release-record.ts'
 import { RolloutCheckpoint } from './rollout-checkpoint.ts'
 import { StoredCopies } from './stored-copies.ts'
 import { type Upgrade, UpgradeHold } from './upgrade-hold.ts'
@@ -92,6 +93,8 @@ export class BindingSync {
   heldUpgrade: string | undefined
   /** `Upgrade.defersEdits` of the last pass. */
   defersEdits = false
+  /** The ConfigMap's released values in the last pass. */
+  released: Digests | undefined
   /** The workloads and Jobs that used the ConfigMap or the Secret in the last pass that could check. */
   users: readonly KubeObject[] | undefined
   readonly #namespace: NamespaceApi
@@ -219,6 +222,7 @@ export class BindingSync {
     const { all, stored, workloads, pods, copies, upgrade } = reading
     this.heldUpgrade = upgrade?.waiting
     this.defersEdits = upgrade?.defersEdits === true
+    this.released = upgrade?.record.digests
     const checkpoint = await this.#checkpoint.read()
     if (this.#lineage.steps.length === 0) this.#lineage.steps = checkpoint?.steps ?? []
     this.#lineage.observe(snapshot.digest, copies)

@@ -6,6 +6,7 @@ import { historyName, refusal, type Source } from './copies.ts'
 import { withRequiredLabels } from './copy-labels.ts'
 import { type KubeApi, MANAGER } from './kube-api.ts'
 import type { NamespaceApi } from './namespace-api.ts'
+import type { Digests } from './release-record.ts'
 import { MANAGED_BY } from './stored-copies.ts'
 
 /** As a label, a hash of the name of the original. As an annotation, the number of the state. */
@@ -28,6 +29,8 @@ export interface FollowState {
   readonly path: string
   /** Identifies the data that was last submitted. */
   readonly digest: string
+  /** Of its values. */
+  readonly digests?: Digests
   /**
    * The wall time of the first edit that was sent without a definite answer. Central may have that edit, so even data
    * that matches `digest` is submitted.
@@ -42,7 +45,16 @@ export interface FollowState {
   /** The ID of a rolled-back job whose values need another test, because `upgrade` has changed. */
   readonly redeliver?: string | undefined
   readonly result: FollowResult
+  /** See `Progress`. */
+  readonly isReplaced?: boolean | undefined
   readonly message: string
+}
+
+/** Returns the submitted values while their job is under way, if they came with a held upgrade. */
+export function upgradeInProgress({ upgrade, submissions, digests }: FollowState): Digests | undefined {
+  const last = submissions.at(-1)
+  const isRunning = last?.name.startsWith('job/') === true && last.reported === undefined
+  return upgrade !== undefined && isRunning ? digests : undefined
 }
 
 /** Stores the state of one follower. The Role cannot edit a ConfigMap, so each write replaces the last. */

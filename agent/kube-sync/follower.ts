@@ -4,9 +4,16 @@ import { isDeepStrictEqual } from 'node:util'
 import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { listText } from '../engines/kubernetes/objects.ts'
 import type { Binding, Source } from './copies.ts'
-import { type FollowResult, type FollowState, FollowStore, type Submission } from './follow-state.ts'
+import {
+  type FollowResult,
+  type FollowState,
+  FollowStore,
+  type Submission,
+  upgradeInProgress,
+} from './follow-state.ts'
 import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
 import { type Notice, notify } from './original-events.ts'
+import { changedKeys, type Digests, releaseOf } from './release-record.ts'
 
 const POLL_MS = 2_000
 /** Someone may add the missing role or group, so a refused edit is offered again. */
@@ -20,6 +27,8 @@ export interface Progress extends Notice {
   readonly result: FollowResult
   /** The job that published a request. */
   readonly next?: string
+  /** The result is that of a later change, because the job itself did not succeed. */
+  readonly isReplaced?: boolean
 }
 
 export type Answer =
@@ -60,6 +69,7 @@ export interface FollowedSet {
 export interface UpgradeStatus {
   readonly heldUpgrade?: string | undefined
   readonly defersEdits?: boolean
+  readonly released?: Digests | undefined
 }
 
 /** Data that central has not accepted yet. */
@@ -145,6 +155,13 @@ export class Follower {
     return { ...state, upgrade, ...(isCorrected && { redeliver: last.name.slice('job/'.length) }) }
   }
 
+  /** An edit during the canary of an upgrade waits for that job's rollback. It then delivers both edits as one. */
+  #mustWait(state: FollowState): boolean {
+    const { defersEdits = false, released = [] } = this.#upgrade
+    const submitted = upgradeInProgress(state)
+    return defersEdits || (submitted !== undefined && changedKeys(released, submitted).length > 0)
+  }
+
   async #load(): Promise<FollowState> {
     const stored = await this.#store.read()
     if (stored?.path === this.#path) return stored
@@ -161,23 +178,22 @@ export class Follower {
     const editedAtMs = state.unconfirmedAtMs ?? edit.editedMs + wallOffsetMs
     // The response can be lost, and this process can end before it arrives.
     const sent = { ...state, differences, unconfirmedAtMs: editedAtMs }
-    const answer =
-      this.#upgrade.defersEdits === true
-        ? DEFERRED
-        : await this.#set.apply(
-            data,
-            kept,
-            {
-              message: `ConfigMap ${namespace}/${configMap}, version ${original.metadata.resourceVersion}`,
-              // Data that follows an unconfirmed edit must not end a mitigation that followed that edit.
-              startedMs: Math.min(edit.editedMs, editedAtMs - wallOffsetMs),
-              // Without a value of the edit, the held upgrade would be a mix.
-              isWhole: this.#upgrade.heldUpgrade !== undefined,
-              redeliver: edit.digest === state.digest ? state.redeliver : undefined,
-            },
-            this.#binding,
-            () => this.#store.write(sent, original, edit.failure ?? PENDING),
-          )
+    const answer = this.#mustWait(state)
+      ? DEFERRED
+      : await this.#set.apply(
+          data,
+          kept,
+          {
+            message: `ConfigMap ${namespace}/${configMap}, version ${original.metadata.resourceVersion}`,
+            // Data that follows an unconfirmed edit must not end a mitigation that followed that edit.
+            startedMs: Math.min(edit.editedMs, editedAtMs - wallOffsetMs),
+            // Without a value of the edit, the held upgrade would be a mix.
+            isWhole: this.#upgrade.heldUpgrade !== undefined,
+            redeliver: edit.digest === state.digest ? state.redeliver : undefined,
+          },
+          this.#binding,
+          () => this.#store.write(sent, original, edit.failure ?? PENDING),
+        )
     const next = answer.is === 'unrecorded' ? await this.#keepDifferences(state, original) : state
     if (!isDeepStrictEqual(next, state)) return next
     const settled = { digest: edit.digest, unconfirmedAtMs: undefined, redeliver: undefined }
@@ -195,7 +211,8 @@ export class Follower {
       this.#edit = undefined
       const others = state.submissions.filter(one => one.name !== name)
       const submissions = [...others, { name }].slice(-SUBMISSIONS_MAX)
-      return { ...sent, ...settled, submissions, upgrade: undefined, result: 'pending', message }
+      const { digests } = releaseOf(original, undefined)
+      return { ...sent, ...settled, digests, submissions, upgrade: undefined, result: 'pending', message }
     }
     const known = answer.isOutcomeUnknown === true ? sent : state
     const isRefused = answer.is !== 'unreachable'
@@ -235,7 +252,7 @@ export class Follower {
   async #report(state: FollowState, submission: Submission, original: Source): Promise<FollowState> {
     const progress = await this.#set.progress(submission.name)
     if (progress === undefined) return state
-    const { reason, result, message, next } = progress
+    const { reason, result, message, next, isReplaced } = progress
     const isNewest = submission === state.submissions.at(-1)
     // A later edit that corrects a failure commits the earlier submission too.
     const isClosed = !isNewest && submission.hasFailed === true
@@ -243,7 +260,7 @@ export class Follower {
     const isOpen = !isClosed && (result === 'pending' || (isNewest && result === 'failed'))
     const after = next ? { name: next } : { ...submission, reported: reason, hasFailed: result === 'failed' }
     const submissions = state.submissions.flatMap(one => (one !== submission ? [one] : isOpen ? [after] : []))
-    return { ...state, submissions, ...(isNewest && { result, message }) }
+    return { ...state, submissions, ...(isNewest && { result, message, isReplaced }) }
   }
 }
 

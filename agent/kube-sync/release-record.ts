@@ -33,8 +33,8 @@ export interface Observation {
   /** The values that the workloads are about to get. */
   readonly values: Digests
   readonly isCommitted: boolean
-  /** What the follower knows about the present data. */
-  readonly result: 'pending' | 'committed' | 'failed'
+  /** What the follower knows about the present data. `replaced`: another change was committed in its place. */
+  readonly result: 'pending' | 'committed' | 'failed' | 'replaced'
   /** The workloads whose templates have changed since the edit. */
   readonly deploys: readonly string[]
   /** Whether the Secret has been unchanged for so long that no edit of the same upgrade can follow. */
@@ -77,12 +77,22 @@ export function changedKeys(from: Digests, to: Digests): readonly string[] {
 }
 
 /** Another layer may hide a key of the edit, so one arrived key suffices while none has its earlier value. */
-function carries(values: Digests, from: Release, to: Release): boolean {
+function carries(values: Digests, from: Pick<Release, 'digests'>, to: Pick<Release, 'digests'>): boolean {
   const [own, before, after] = [new Map(values), new Map(from.digests), new Map(to.digests)]
   const keys = changedKeys(from.digests, to.digests)
   return (
     keys.some(key => own.get(key) === after.get(key)) && keys.every(key => own.get(key) !== before.get(key))
   )
+}
+
+/** Whether the values bring the `submitted` edit, although a later upgrade has replaced its template and Secret. */
+export function isOutdated(
+  values: Digests,
+  submitted: Digests,
+  released: Release,
+  present: Release,
+): boolean {
+  return [released, present].every(other => carries(values, other, { digests: submitted }))
 }
 
 export function decide(stored: ReleaseRecord | undefined, seen: Observation): Decision {
@@ -95,8 +105,12 @@ export function decide(stored: ReleaseRecord | undefined, seen: Observation): De
     isPending,
     rolledBack: [],
   })
+  // Such an edit leaves nothing that could be mixed, so later deploys need not wait for it.
+  const isAlone = deploys.length === 0 && last.secret?.id === present.secret?.id
+  // The canary of a replacing change has run the earlier template.
+  const isSettled = isCommitted && (result === 'committed' || (result === 'replaced' && isAlone))
 
-  if (edited.length > 0 && (carries(values, last, present) || (result === 'committed' && isCommitted))) {
+  if (edited.length > 0 && (carries(values, last, present) || isSettled)) {
     if (isCommitted) return decision(present)
     const all = [...new Set([...(uncommitted?.deploys ?? []), ...deploys])]
     return decision({ ...present, uncommitted: { before: uncommitted?.before ?? last, deploys: all } })
@@ -116,8 +130,6 @@ export function decide(stored: ReleaseRecord | undefined, seen: Observation): De
       uncommitted: open,
     })
   }
-  // Such an edit leaves nothing that could be mixed, so later deploys need not wait for it.
-  const isAlone = deploys.length === 0 && last.secret?.id === present.secret?.id
   if (result === 'failed' && isAlone) return decision({ ...present, rejected: edited })
   return decision({ ...last, uncommitted: open }, true)
 }

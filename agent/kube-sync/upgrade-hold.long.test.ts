@@ -32,9 +32,9 @@ test.after.always(async () => {
   for (const one of teardowns) await one()
 })
 
-/** A release is `IMAGE MODE PASSWORD`. A pod is described in the same way, followed by its kill switch. */
+/** A release is `IMAGE MODE PASSWORD [EXTRA]`. A pod is described in the same way, followed by its kill switch. */
 function chartOf(release: string): readonly object[] {
-  const [image, MODE, OTHER] = release.split(' ')
+  const [image, MODE, OTHER, EXTRA] = release.split(' ')
   const web = deployment('web', { replicas: 2 })
   const annotations = { 'checksum/config': MODE, 'checksum/secret': OTHER }
   Object.assign(web.spec.template.metadata, { annotations })
@@ -46,7 +46,7 @@ function chartOf(release: string): readonly object[] {
   })
   return [
     { ...head('Secret', 'secrets'), stringData: { OTHER } },
-    { ...head('ConfigMap', 'config'), data: { MODE } },
+    { ...head('ConfigMap', 'config'), data: { MODE, EXTRA } },
     web,
   ]
 }
@@ -86,7 +86,7 @@ async function released(t: ExecutionContext, namespace: string, canary: object |
     for (const { name, valueFrom: from } of env)
       for (const [key, text] of await read(from.configMapKeyRef, from.secretKeyRef))
         if (key === name) values.set(key, text)
-    return [image, ...['MODE', 'OTHER', 'SWITCH'].flatMap(key => values.get(key) ?? [])].join(' ')
+    return [image, ...['MODE', 'OTHER', 'EXTRA', 'SWITCH'].flatMap(key => values.get(key) ?? [])].join(' ')
   }
   const started = new Map<string, string>()
   const running = async (): Promise<readonly string[]> => {
@@ -316,4 +316,50 @@ withKubernetes('a bad upgrade during the bake of a good one leaves the pods on t
   await untilEvent('RolledBack')
   await untilPods('v2 second two')
   t.deepEqual(starts(), ['v2 second two', 'v3 bad three'])
+})
+
+withKubernetes('another value for the rejected key does not release the upgrade', async t => {
+  const bound = await released(t, 'replaced', { deployment: 'web', for: '2s' })
+  const { helm, untilPods, untilEvent, starts, set, until, list, call } = bound
+  const setting = async (name: string) =>
+    (await call('GET', 'serviceaccounts/config-konor-current'))?.metadata.annotations?.[`konorkestra/${name}`]
+  const edition = async () => JSON.parse((await setting('record')) ?? '').edition
+  const before = await edition()
+  const reasons = async () => (await list('events')).map(one => Object(one).reason)
+  t.is(await helm('v2 bad two'), 'succeeded')
+  await untilEvent('RolledBack')
+  t.like(await set('MODE=third', '--urgent', '--message=incident'), { code: 0 })
+  await until(
+    'the follower has seen the commit',
+    async () => (await reasons()).filter(one => one === 'Committed' || one === 'Replaced').length === 2,
+  )
+  t.like(await set('SWITCH=off', '--urgent', '--message=incident'), { code: 0 })
+  await until(
+    'a pass has seen that commit',
+    async () => (await setting('committed.revision')) === (await setting('current.revision')),
+  )
+  t.is(await edition(), before)
+  await untilPods('v1 third one off')
+  t.deepEqual(
+    starts().filter(text => !text.startsWith('v1 third one')),
+    ['v2 bad two'],
+  )
+})
+
+withKubernetes('a second upgrade during the canary mixes no releases', async t => {
+  const bound = await released(t, 'overlap', { deployment: 'web', for: '2s' })
+  const { helm, untilEvent, untilPods, starts, statuses, until, list } = bound
+  statuses.set('second', { ready: false })
+  t.is(await helm('v2 second two'), 'succeeded')
+  await until('the canary runs, and the follower knows its upgrade', async () => {
+    const states = (await list('configmaps')).map(({ data }) => data?.['state'])
+    return (await list('pods')).length === 3 && states.join().includes('"upgrade"')
+  })
+  t.is(await helm('v3 second three more'), 'succeeded')
+  statuses.delete('second')
+  await untilEvent('RolledBack')
+  await untilEvent('Released')
+  await untilPods('v3 second three more')
+  await untilEvent('Committed', 2)
+  t.deepEqual(starts(), ['v2 second two', 'v3 second three more'])
 })

@@ -4,8 +4,8 @@ import { digestOf, digestOfBytes } from '../../actors/domain/canonical/digest.ts
 import { type KubeObject, listText } from '../engines/kubernetes/objects.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { DIRECT, HELD, markersOf, templateOf } from './canary-template.ts'
-import { type Binding, type Copy, dataOf, type Source } from './copies.ts'
-import { FollowStore } from './follow-state.ts'
+import { type Binding, type Copy, dataOf, refusal, type Source } from './copies.ts'
+import { type FollowState, FollowStore, upgradeInProgress } from './follow-state.ts'
 import { HeldDeployment } from './held-deployment.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
 import { type Notice, notify } from './original-events.ts'
@@ -14,7 +14,9 @@ import {
   changedKeys,
   decide,
   type Decision,
+  type Digests,
   digestsOf,
+  isOutdated,
   type Observation,
   type Release,
   releaseOf,
@@ -44,6 +46,11 @@ export interface Upgrade extends Decision, Pick<Observation, 'present' | 'result
   readonly defersEdits: boolean
 }
 
+function resultOf({ data, binaryData }: Source, state: FollowState | undefined): Observation['result'] {
+  if (state?.digest !== digestOf({ ...data, ...binaryData })) return 'pending'
+  return state.result === 'committed' && state.isReplaced === true ? 'replaced' : state.result
+}
+
 /** The hold of one followed binding. The admission policy starts it, and this class ends it. */
 export class UpgradeHold {
   readonly #binding: Binding
@@ -65,10 +72,15 @@ export class UpgradeHold {
 
   /**
    * Changes nothing. Call it after listing the workloads: an upgrade writes in the opposite order, so no template is
-   * seen without its edit. Returns undefined while the original is missing.
+   * seen without its edit. Returns undefined while the original is missing. Throws `KONOR_KUBE_REFUSED` for
+   * the edit of an upgrade that a later one has replaced before its release.
    */
   async read(
-    { snapshot, committedRevision }: { snapshot: Snapshot; committedRevision?: number | undefined },
+    {
+      snapshot,
+      committedRevision,
+      isMitigation,
+    }: { snapshot: Snapshot; committedRevision?: number | undefined; isMitigation?: boolean | undefined },
     stored: ReleaseRecord | undefined,
     all: readonly KubeObject[],
     held: ReadonlyMap<string, HeldDeployment>,
@@ -91,15 +103,21 @@ export class UpgradeHold {
     const hasDeploy = (one: KubeObject): boolean =>
       this.#has(one, HELD) ? held.get(idOf(one))?.hasDeploy === true : this.#has(one, DIRECT)
     const isEdited = stored !== undefined && changedKeys(stored.digests, present.digests).length > 0
+    const values = digestsOf(dataOf(this.#binding, snapshot).plain)
+    const isCommitted = snapshot.revision === committedRevision
+    const isCandidate = !isCommitted && isMitigation !== true
+    const state =
+      isEdited || isCandidate ? await new FollowStore(configMap, this.#namespace, api).read() : undefined
+    if (isCandidate) this.#refuseOutdated(values, state, stored, present)
     const seen = {
       present,
       deploys: workloads.filter(hasDeploy).map(idOf),
-      result: isEdited ? await this.#resultOf(original) : ('pending' as const),
+      result: isEdited ? resultOf(original, state) : ('pending' as const),
     }
     const decision = decide(stored, {
       ...seen,
-      values: digestsOf(dataOf(this.#binding, snapshot).plain),
-      isCommitted: snapshot.revision === committedRevision,
+      values,
+      isCommitted,
       isSecretSettled: clock.monotonicMs() - this.#secretSeen.atMs >= SECRET_SETTLE_MS,
     })
     const { record, isPending } = decision
@@ -128,9 +146,16 @@ export class UpgradeHold {
     }
   }
 
-  async #resultOf({ data, binaryData }: Source): Promise<Observation['result']> {
-    const state = await new FollowStore(this.#binding.configMap, this.#namespace, this.#ports.api).read()
-    return state?.digest === digestOf({ ...data, ...binaryData }) ? state.result : 'pending'
+  #refuseOutdated(
+    values: Digests,
+    state: FollowState | undefined,
+    stored: Release | undefined,
+    present: Release,
+  ): void {
+    const { namespace, configMap } = this.#binding
+    const submitted = state && upgradeInProgress(state)
+    if (stored && submitted && isOutdated(values, submitted, stored, present))
+      throw refusal(`a later upgrade of ConfigMap ${namespace}/${configMap} has replaced this one`)
   }
 
   /** Whether the Deployment runs its new template after this pass. */
@@ -214,7 +239,7 @@ export class UpgradeHold {
     const bypassed = marked(DIRECT).filter(id => !held.includes(id))
     const { namespace } = this.#binding
     const resume = `To release it untested, run kubectl --namespace ${namespace} annotate --overwrite ${held.join(' ')} konorkestra/release=$(date +%s)`
-    const hasFailed = result === 'failed'
+    const hasFailed = result === 'failed' || result === 'replaced'
     const wait = hasFailed
       ? `keeps its earlier release, because the edit failed. Roll the upgrade back, or correct it`
       : 'keeps its earlier release until the edit has passed its canary'

@@ -156,12 +156,13 @@ async function jobProgress(client: Client, id: string): Promise<Progress | undef
   const texts = (state === 'stopped' ? stopped : [...kept, ...lagging]).map(({ text }) => text)
   const told = (text: string): string => [`${name} ${text}`, ...texts].join(': ')
   if (state === 'committed') {
+    const outcome = { result: 'committed', ...(job.state !== 'succeeded' && { isReplaced: true }) } as const
     const successor = job.supersededBy ?? job.undoneBy
     if (successor !== undefined)
-      return { reason: 'Replaced', message: told(`was replaced by job/${successor}`), result: 'committed' }
+      return { reason: 'Replaced', message: told(`was replaced by job/${successor}`), ...outcome }
     const ending =
       job.state === 'succeeded' ? 'is committed' : 'did not succeed, but a later job is committed'
-    return { reason: 'Committed', message: told(ending), result: 'committed' }
+    return { reason: 'Committed', message: told(ending), ...outcome }
   }
   if (job.state === 'succeeded') return failure('Incomplete', told('succeeded, but a value is missing'))
   const isRolledBack = job.groups.some(({ outcome }) => outcome === 'rolled-back')
