@@ -49,6 +49,11 @@ function requestAt(
   return request && sees(address) ? { title: request.title, resources: Object.keys(request.base) } : undefined
 }
 
+/** A filter with a kind, such as `configset/shop`, selects no step of a request. */
+function requestedIn(view: StateView, address: string, filter: AuditFilter): readonly string[] {
+  return /^[a-z]+\//.test(filter.resource ?? '') ? [] : (requestAt(view, address, filter)?.resources ?? [])
+}
+
 function matches(view: StateView, { type, data }: Output, seq: number, filter: AuditFilter): boolean {
   const { actor, action, resource, keep, sees = () => true } = filter
   const detail = data['detail'] as JobDetail
@@ -59,8 +64,7 @@ function matches(view: StateView, { type, data }: Output, seq: number, filter: A
     (resource === undefined ||
       String(data['resource']).startsWith(resource) ||
       [String(data['resource']), ...changedSets(detail, resource)].some(one => isNamed(one, resource)) ||
-      requestAt(view, String(data['resource']), filter)?.resources.some(one => isNamed(one, resource)) ===
-        true ||
+      requestedIn(view, String(data['resource']), filter).some(one => isNamed(one, resource)) ||
       reachedGroups(view, detail).some(one => isNamed(one, resource) && sees(one))) &&
     keep?.(data, seq) !== false
   )
