@@ -98,8 +98,7 @@ testInBrowser(
     await page.route('**/undo?dryRun=true', route => route.fulfill({ status: 409, json: {} }), { times: 1 })
     for (const name of ['Undo', 'Cancel job', 'Cancel this job'])
       await page.getByRole('button', { name, exact: true }).click()
-    await page.getByRole('button', { name: 'Cancel this job' }).waitFor({ state: 'detached' })
-    await page.getByRole('button', { name: 'Cancel', exact: true }).click()
+    await page.getByRole('dialog').waitFor({ state: 'detached' })
     t.is((await cancelled)?.state, 'failed')
 
     // The aborted change is no longer rolling out but is still shown. Navigation works with only the keyboard.

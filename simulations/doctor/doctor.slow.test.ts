@@ -7,9 +7,9 @@ import { findDisagreements } from './examine.ts'
 test('each code that can be a fail has a set-up in which it is the cause', t => {
   t.deepEqual(
     Object.entries(CAUSES).flatMap(([code, causes]) => (causes.length > 0 ? code : [])),
-    // Only `konor run` causes `unloaded`, so real programs test that code.
+    // Only `konor run` causes `unloaded`, and only `kube-sync` causes `unused-binding`. Real programs test those.
     Object.entries(GROUP_CODES).flatMap(([code, levels]) =>
-      'fail' in levels && code !== 'unloaded' ? code : [],
+      'fail' in levels && code !== 'unloaded' && code !== 'unused-binding' ? code : [],
     ),
   )
 })
