@@ -79,17 +79,18 @@ const storesTextAsTyped: Scenario = async (t, { ben, person, page }) => {
   await ben('PATCH', 'config/typed/', { set: { a: 1 } }, WAIT)
   await person.goTo('/config/typed')
   const file = '{"z": 1.0, "10": "b", "2": "a"}'
+  const secret = '{"y": 2.0, "10": "d", "2": "c"}'
   await addKey(page, 'api-secret', '"quoted-secret-1"')
   await addKey(page, 'password', '12345678')
   await addKey(page, 'needs-password', 'true')
   await addKey(page, 'settings.json', file)
-  await addKey(page, 'credentials', file)
+  await addKey(page, 'credentials', secret)
   await person.clickAndConfirm('Apply')
   t.deepEqual(await stored(ben, '/typed/api-secret'), ['"quoted-secret-1"', true])
   t.deepEqual(await stored(ben, '/typed/password'), ['12345678', true])
   t.deepEqual(await stored(ben, '/typed/needs-password'), [true, false])
   t.deepEqual(await stored(ben, '/typed/settings.json'), [file, false])
-  t.deepEqual(await stored(ben, '/typed/credentials'), [file, true])
+  t.deepEqual(await stored(ben, '/typed/credentials'), [secret, true])
 }
 
 const keepsSecretsOutOfAManifest: Scenario = async (t, { ben, person, page }) => {
