@@ -63,7 +63,7 @@ function withService(
   const looping = new Set(harm.loop && unproven.slice(0, streak.places))
   // A successor that started before central noticed the end of its predecessor has closed no place.
   const open = looping.size === 0 ? harm.open : Math.min(harm.open, streak.places - looping.size)
-  // A node that is only starting has not closed its place yet. It stands for that place.
+  // A node that is only starting has not closed its place yet. It counts as that place.
   const holders = new Set(nodes.flatMap(({ node }) => (starting.has(node) ? node : [])).slice(0, open))
   const own = (node: string): readonly ProcessSymptom[] =>
     holders.has(node) ? harm.symptoms : looping.has(node) && harm.loop ? [harm.loop] : []

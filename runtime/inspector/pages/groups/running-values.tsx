@@ -106,7 +106,7 @@ interface ValueCellProps {
   readonly lengthMax: number
 }
 
-/** The summary of a targeted flag does not say who gets which variant, so it opens to the rules. */
+/** The summary of a targeted flag does not show who gets which variant, so it opens to the rules. */
 function ValueCell({ name, value, lengthMax }: ValueCellProps) {
   const flag = flagIn(value)
   const summary = flagSummary(value)

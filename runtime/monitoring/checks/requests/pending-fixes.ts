@@ -46,7 +46,7 @@ export interface FixVerdict {
   readonly continues: boolean
 }
 
-/** Returns undefined if the nodes that could tell did not answer. */
+/** Returns undefined if the nodes with the evidence did not answer. */
 export function judgeFix(answers: readonly NodeAnswer[]): FixVerdict | undefined {
   const nodes = answers.filter(one => one !== 'silent')
   const changed = nodes.filter(({ candidateMs }) => candidateMs !== null)
