@@ -3,8 +3,8 @@
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import type { Binding, Copy } from './copies.ts'
 import { holderAt, idOf, outdatedIn, referencesTo, uses } from './references.ts'
-import { changedKeys, digestsOf, type ReleaseRecord } from './release-record.ts'
-import type { Upgrade } from './upgrade-hold.ts'
+import { changedKeys, digestsOf } from './release-record.ts'
+import type { HoldRecord, Upgrade } from './upgrade-hold.ts'
 
 const CURRENT = 'konorkestra/current.'
 const COMMITTED = 'konorkestra/committed.'
@@ -52,9 +52,9 @@ export function settingsOf(
   }
 }
 
-export function recordIn(annotations: Settings): ReleaseRecord | undefined {
+export function recordIn(annotations: Settings): HoldRecord | undefined {
   try {
-    return JSON.parse(annotations[RECORD] ?? '') as ReleaseRecord
+    return JSON.parse(annotations[RECORD] ?? '') as HoldRecord
   } catch {
     return undefined
   }

@@ -6,9 +6,8 @@ import type { Binding, Copy } from './copies.ts'
 import { MANAGER } from './kube-api.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
 import { uses } from './references.ts'
-import type { ReleaseRecord } from './release-record.ts'
 import { MANAGED_BY } from './stored-copies.ts'
-import type { Upgrade } from './upgrade-hold.ts'
+import type { HoldRecord, Upgrade } from './upgrade-hold.ts'
 
 const POLICY_BINDINGS = 'mutatingadmissionpolicybindings?labelSelector=app.kubernetes.io/name%3Dkonorkestra'
 /** How often an idle binding checks for the policy, and lists the Jobs. */
@@ -53,7 +52,7 @@ export class Admission {
     return Object.values(this.#parameter?.metadata.annotations ?? {}).includes(copy)
   }
 
-  get record(): ReleaseRecord | undefined {
+  get record(): HoldRecord | undefined {
     return recordIn(this.#parameter?.metadata.annotations ?? {})
   }
 

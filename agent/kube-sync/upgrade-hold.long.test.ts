@@ -51,10 +51,20 @@ function chartOf(release: string): readonly object[] {
   ]
 }
 
-async function released(t: ExecutionContext, namespace: string, canary: object | false, bake = '1s') {
+async function released(
+  t: ExecutionContext,
+  namespace: string,
+  canary: object | false,
+  bake = '1s',
+  secret: string | null = 'secrets',
+) {
   t.timeout(600_000)
   const policy = { uses: 'guarded', with: { waves: ['100%'], bake } }
-  const bound = await bindNamespace(t, kube, namespace, policy, { follow: '/shop', canary })
+  const bound = await bindNamespace(t, kube, namespace, policy, {
+    follow: '/shop',
+    canary,
+    secret: secret ?? undefined,
+  })
   const { call, list, cluster } = bound
   bound.statuses.set('bad', CRASHING)
   const tool = (name: string, ...args: string[]) =>
@@ -116,7 +126,9 @@ async function released(t: ExecutionContext, namespace: string, canary: object |
   await cluster.konor('apply', '-f', file, '--wait')
   await Promise.all([call('DELETE', 'configmaps/config'), call('DELETE', 'secrets/secrets')])
   t.is(await helm('v1 first one'), 'succeeded')
-  await installPolicy(kube, namespace, [{ configMap: 'config', secret: 'secrets', follow: '/shop' }])
+  await installPolicy(kube, namespace, [
+    { configMap: 'config', secret: secret ?? undefined, follow: '/shop' },
+  ])
   await until('the policy is loaded', async () =>
     JSON.stringify(await call('PATCH', 'serviceaccounts/config-konor-current?dryRun=All', {})).includes(
       '/cached',
@@ -131,7 +143,7 @@ async function released(t: ExecutionContext, namespace: string, canary: object |
     return (
       isArmed &&
       pods.length === 2 &&
-      pods.every(({ spec }) => JSON.stringify(spec).includes('secrets-konor-'))
+      pods.every(({ spec }) => JSON.stringify(spec).includes(secret ? 'secrets-konor-' : 'config-konor-'))
     )
   })
   /** Returns what the pods have started with since the last call. */
@@ -300,6 +312,63 @@ withKubernetes('a rejected edit alone holds no later deploy, and a rollback rest
   await untilPods('v2 first one')
   t.deepEqual(starts(), ['v2 first one', 'v3 second two'])
   t.regex(JSON.stringify((await call('GET', 'deployments/web'))?.spec), /konorkestra\/held-/)
+})
+
+withKubernetes('a Secret that the binding does not name never meets another release', async t => {
+  const bound = await released(t, 'unnamed', { deployment: 'web', for: '2s' }, '10m', null)
+  const { helm, tool, until, untilPods, untilEvent, starts, call, list, cluster } = bound
+  const record = async () =>
+    JSON.parse(
+      (await call('GET', 'serviceaccounts/config-konor-current'))?.metadata.annotations?.[
+        'konorkestra/record'
+      ] ?? '',
+    )
+  const untilSettled = () =>
+    until('kube-sync has recorded both editions', async () => {
+      const { configMap, secrets } = (await record()).others.settled
+      const editionOf = async (path: string) =>
+        `/${(await call('GET', path))?.metadata.annotations?.['konorkestra/edition'] ?? ''}`
+      return (
+        configMap.endsWith(await editionOf('configmaps/config')) &&
+        secrets.join().endsWith(await editionOf('secrets/secrets'))
+      )
+    })
+  await untilSettled()
+  // Only the Secret's labels change, so the upgrade is held. A later rotation must not release it.
+  t.is(await helm('v2 bad one'), 'succeeded')
+  await untilEvent('RolledBack')
+  await untilSettled()
+  await call('PATCH', 'secrets/secrets', { stringData: { CERTIFICATE: 'renewed' } })
+  await untilSettled()
+  await untilPods('v1 first one')
+  t.is(await tool('helm', 'rollback', 'shop'), 'succeeded')
+  await untilEvent('Committed', 2)
+  await untilSettled()
+  t.deepEqual(starts(), ['v2 bad one'])
+
+  t.is(await helm('v3 second two'), 'succeeded')
+  await untilEvent('NotHeld')
+  t.regex(JSON.stringify(await list('events')), /also changed the Secret secrets/)
+  const template = async () => JSON.stringify((await call('GET', 'deployments/web'))?.spec)
+  await until(
+    'the edit is released',
+    async () => (await record()).uncommitted && !(await template()).includes('konorkestra/direct-'),
+  )
+  await untilPods('v3 second two')
+  t.like(await cluster.konor('rollout', 'abort', 'shop'), { code: 0 })
+  await until('the rollback has reached the template', async () =>
+    /konorkestra\/(direct|held)-/.test(await template()),
+  )
+  await call('PATCH', 'deployments/web/scale', { spec: { replicas: 3 } })
+  await until('a third pod starts', async () => (await list('pods')).length === 3)
+  t.deepEqual(starts(), ['v3 second two'])
+
+  t.is(await tool('helm', 'rollback', 'shop', '--force-conflicts'), 'succeeded')
+  await untilPods('v1 first one')
+  t.deepEqual(
+    starts().filter(text => text !== 'v3 second two'),
+    ['v1 first one'],
+  )
 })
 
 withKubernetes('a bad upgrade during the bake of a good one leaves the pods on the good one', async t => {

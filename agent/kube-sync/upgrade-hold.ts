@@ -1,7 +1,9 @@
 // Keeps the ConfigMap, the Secret and the templates of one upgrade together. README.md describes the annotations.
 
+import { isDeepStrictEqual } from 'node:util'
 import { digestOf, digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import { type KubeObject, listText } from '../engines/kubernetes/objects.ts'
+import { withoutKeys } from '../run/entries-as-environment.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { DIRECT, HELD, markersOf, templateOf } from './canary-template.ts'
 import { type Binding, type Copy, dataOf, refusal, type Source } from './copies.ts'
@@ -9,6 +11,7 @@ import { type FollowState, FollowStore, upgradeInProgress } from './follow-state
 import { HeldDeployment } from './held-deployment.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
 import { type Notice, notify } from './original-events.ts'
+import { editionsOf, type OtherSecrets, trackOtherSecrets } from './other-secrets.ts'
 import { idOf, uses } from './references.ts'
 import {
   changedKeys,
@@ -27,8 +30,14 @@ import { ReleasedSecret } from './released-secret.ts'
 /** Helm writes the Secret before the ConfigMap, and a pass can fall between them. */
 const SECRET_SETTLE_MS = 2_500
 
+/** What the admission parameter stores between two passes. */
+export interface HoldRecord extends ReleaseRecord {
+  readonly others?: OtherSecrets | undefined
+}
+
 /** What one pass knows about the upgrade. */
 export interface Upgrade extends Decision, Pick<Observation, 'present' | 'result' | 'deploys'> {
+  readonly record: HoldRecord
   readonly original: Source
   readonly originalSecret: Source | undefined
   /** The Secret that belongs to the values. */
@@ -37,6 +46,8 @@ export interface Upgrade extends Decision, Pick<Observation, 'present' | 'result
   readonly workloads: readonly KubeObject[]
   /** The IDs of the Deployments for which this binding's hold ends. */
   readonly releases: readonly string[]
+  /** The IDs of the workloads that get the pending edit at once, because it came with a change of another Secret. */
+  readonly unheld: readonly string[]
   /** Identifies the templates and the Secret that wait for the edit. Undefined if none does. */
   readonly waiting: string | undefined
   /**
@@ -51,6 +62,10 @@ function resultOf({ data, binaryData }: Source, state: FollowState | undefined):
   return state.result === 'committed' && state.isReplaced === true ? 'replaced' : state.result
 }
 
+function cameWithOtherSecret({ others }: HoldRecord, workload: KubeObject): boolean {
+  return others?.upgrade?.workloads.includes(idOf(workload)) === true
+}
+
 /** The hold of one followed binding. The admission policy starts it, and this class ends it. */
 export class UpgradeHold {
   readonly #binding: Binding
@@ -58,7 +73,7 @@ export class UpgradeHold {
   readonly #ports: SyncPorts
   readonly #secrets: ReleasedSecret
   readonly #id: string
-  #secretSeen: { readonly id: string | undefined; readonly atMs: number } | undefined
+  #secretSeen: { readonly id: string; readonly atMs: number } | undefined
   /** The last notice of each reason. */
   readonly #reported = new Map<string, string>()
 
@@ -81,19 +96,18 @@ export class UpgradeHold {
       committedRevision,
       isMitigation,
     }: { snapshot: Snapshot; committedRevision?: number | undefined; isMitigation?: boolean | undefined },
-    stored: ReleaseRecord | undefined,
+    whole: HoldRecord | undefined,
     all: readonly KubeObject[],
     held: ReadonlyMap<string, HeldDeployment>,
   ): Promise<Upgrade | undefined> {
-    const { api, clock } = this.#ports
+    const { api } = this.#ports
     const { configMap, secret: secretName } = this.#binding
     const originalSecret =
       secretName === undefined ? undefined : await api('GET', this.#namespace.path('Secret', secretName))
     const original = await api('GET', this.#namespace.path('ConfigMap', configMap))
     if (original === undefined) return undefined
     const present = releaseOf(original, originalSecret)
-    if (this.#secretSeen === undefined || this.#secretSeen.id !== present.secret?.id)
-      this.#secretSeen = { id: present.secret?.id, atMs: clock.monotonicMs() }
+    const stored = whole && { ...whole, others: undefined }
     const workloads = all.filter(
       one =>
         uses(one, { kind: 'ConfigMap', original: configMap }) ||
@@ -103,6 +117,8 @@ export class UpgradeHold {
     const hasDeploy = (one: KubeObject): boolean =>
       this.#has(one, HELD) ? held.get(idOf(one))?.hasDeploy === true : this.#has(one, DIRECT)
     const isEdited = stored !== undefined && changedKeys(stored.digests, present.digests).length > 0
+    const serving = workloads.map(one => held.get(idOf(one))?.serving ?? one)
+    const { isSettled, others, unheld } = await this.#readSecrets(whole, present, serving, isEdited)
     const values = digestsOf(dataOf(this.#binding, snapshot).plain)
     const isCommitted = snapshot.revision === committedRevision
     const isCandidate = !isCommitted && isMitigation !== true
@@ -111,15 +127,10 @@ export class UpgradeHold {
     if (isCandidate) this.#refuseOutdated(values, state, stored, present)
     const seen = {
       present,
-      deploys: workloads.filter(hasDeploy).map(idOf),
+      deploys: workloads.filter(one => hasDeploy(one) || unheld.includes(idOf(one))).map(idOf),
       result: isEdited ? resultOf(original, state) : ('pending' as const),
     }
-    const decision = decide(stored, {
-      ...seen,
-      values,
-      isCommitted,
-      isSecretSettled: clock.monotonicMs() - this.#secretSeen.atMs >= SECRET_SETTLE_MS,
-    })
+    const decision = decide(stored, { ...seen, values, isCommitted, isSecretSettled: isSettled })
     const { record, isPending } = decision
     const id = record.secret?.id
     const isReplaced = originalSecret !== undefined && id !== undefined && id !== present.secret?.id
@@ -133,9 +144,12 @@ export class UpgradeHold {
     const waiting = isWaiting ? digestOf([present.secret?.id ?? '', ...templates]).slice(0, 16) : undefined
     const { before = present, deploys = [] } = record.uncommitted ?? {}
     const defersEdits = deploys.length > 0 && changedKeys(before.digests, present.digests).length > 0
+    const isOpen = isPending || record.uncommitted !== undefined
     return {
       ...decision,
       ...seen,
+      record: { ...record, others: isOpen ? others : { settled: others.settled } },
+      unheld: isPending ? unheld : [],
       waiting,
       defersEdits,
       original,
@@ -144,6 +158,23 @@ export class UpgradeHold {
       workloads,
       releases,
     }
+  }
+
+  async #readSecrets(
+    stored: HoldRecord | undefined,
+    present: Release,
+    serving: readonly KubeObject[],
+    isEdited: boolean,
+  ): Promise<{ isSettled: boolean; others: OtherSecrets; unheld: readonly string[] }> {
+    const { api, clock } = this.#ports
+    const users = serving.filter(one => uses(one, { kind: 'ConfigMap', original: this.#binding.configMap }))
+    const editions = { configMap: present.edition, secrets: await editionsOf(this.#binding, users, api) }
+    const id = JSON.stringify([present.secret?.id, editions])
+    if (this.#secretSeen?.id !== id) this.#secretSeen = { id, atMs: clock.monotonicMs() }
+    const isSettled = clock.monotonicMs() - this.#secretSeen.atMs >= SECRET_SETTLE_MS
+    const others = trackOtherSecrets(stored?.others, editions, users, { isEdited, isSettled })
+    const { upgrade } = others
+    return { isSettled, others, unheld: upgrade?.edition === present.edition ? upgrade.workloads : [] }
   }
 
   #refuseOutdated(
@@ -171,7 +202,7 @@ export class UpgradeHold {
     )
     if (originalSecret && present.secret) await this.#secrets.write(originalSecret, present.secret.id, ids)
     for (const workload of workloads.filter(one => rolledBack.includes(idOf(one)))) {
-      const canHold = this.#canHold(workload)
+      const canHold = this.#canHold(workload) && !cameWithOtherSecret(record, workload)
       const marker = (canHold ? HELD : DIRECT) + this.#id
       const value = { ...templateOf(workload).metadata.annotations, [marker]: 'true' }
       await this.#namespace.patchSpec(workload, [
@@ -191,21 +222,20 @@ export class UpgradeHold {
     const released: string[] = []
     let isChanging = false
     for (const workload of upgrade.workloads) {
-      const ended = this.#endedMarkers(upgrade, workload)
+      const before = templateOf(workload).metadata.annotations ?? {}
+      const after = this.#withMarkers(upgrade, workload)
+      const isMarked = !isDeepStrictEqual(before, after)
       const key = `konorkestra/released-${this.#id}`
       const text = this.#releasedText(upgrade, workload)
       const { annotations } = workload.metadata
       const isFreed = this.frees(upgrade, workload)
       const operations = [
-        ...ended.map(one => ({
-          op: 'remove',
-          path: `/spec/template/metadata/annotations/${one.replace('/', '~1')}`,
-        })),
+        ...(isMarked ? [{ op: 'add', path: '/spec/template/metadata/annotations', value: after }] : []),
         ...(annotations?.[key] === text
           ? []
           : [{ op: 'add', path: '/metadata/annotations', value: { ...annotations, [key]: text } }]),
       ]
-      isChanging ||= ended.length > 0
+      isChanging ||= isMarked
       const patched = operations.length === 0 ? undefined : await this.#namespace.patch(workload, operations)
       if (isFreed && patched !== undefined) released.push(idOf(workload))
     }
@@ -217,26 +247,40 @@ export class UpgradeHold {
     return isChanging
   }
 
-  #endedMarkers({ releases, isPending, record, present }: Upgrade, workload: KubeObject): readonly string[] {
+  /** Returns the annotations that the workload's template should have. */
+  #withMarkers(
+    { releases, unheld, isPending, record, present }: Upgrade,
+    workload: KubeObject,
+  ): Readonly<Record<string, string>> {
+    const { annotations = {} } = templateOf(workload).metadata
+    const [held, direct] = [HELD + this.#id, DIRECT + this.#id]
+    if (unheld.includes(idOf(workload))) return { ...withoutKeys(annotations, [held]), [direct]: 'true' }
     const isCopied = !isPending && record.secret?.id === present.secret?.id
-    return [
-      ...(releases.includes(idOf(workload)) ? [HELD + this.#id] : []),
-      ...(isCopied && this.#has(workload, DIRECT) ? [DIRECT + this.#id] : []),
-    ]
+    return withoutKeys(annotations, [
+      ...(releases.includes(idOf(workload)) ? [held] : []),
+      ...(isCopied ? [direct] : []),
+    ])
   }
 
-  #releasedText({ record, present }: Upgrade, workload: KubeObject): string {
+  #releasedText({ record, present, unheld }: Upgrade, workload: KubeObject): string {
     // A later write must not hold a Deployment that a user has released.
     const isBypassed = this.#has(workload, DIRECT) && !this.#has(workload, HELD)
     const { edition } = isBypassed ? present : record
-    return [edition, record.secret?.edition ?? '', this.#canHold(workload) ? 'hold' : 'direct'].join()
+    const holds = this.#canHold(workload) && !unheld.includes(idOf(workload))
+    return [edition, record.secret?.edition ?? '', holds ? 'hold' : 'direct'].join()
   }
 
-  #noticesOf({ workloads, isPending, result }: Upgrade, released: readonly string[]): readonly Notice[] {
+  #noticesOf(upgrade: Upgrade, released: readonly string[]): readonly Notice[] {
+    const { workloads, isPending, result, unheld, record } = upgrade
     const marked = (prefix: string) =>
       isPending ? workloads.filter(one => this.#has(one, prefix)).map(idOf) : []
-    const held = marked(HELD)
-    const bypassed = marked(DIRECT).filter(id => !held.includes(id))
+    const held = marked(HELD).filter(id => !unheld.includes(id))
+    const bypassed = [...new Set([...marked(DIRECT), ...unheld])].filter(id => !held.includes(id))
+    const secrets = listText(record.others?.upgrade?.secrets ?? [])
+    const cause =
+      unheld.length === 0
+        ? ''
+        : `. The upgrade also changed the Secret ${secrets}. A hold keeps only the Secret that the binding names`
     const { namespace } = this.#binding
     const resume = `To release it untested, run kubectl --namespace ${namespace} annotate --overwrite ${held.join(' ')} konorkestra/release=$(date +%s)`
     const hasFailed = result === 'failed' || result === 'replaced'
@@ -248,7 +292,7 @@ export class UpgradeHold {
       {
         ids: bypassed,
         reason: 'NotHeld',
-        text: 'gets the edit with its new template, and no canary has tested them',
+        text: `gets the edit with its new template, and no canary has tested them${cause}`,
         isWarning: true,
       },
       { ids: released, reason: 'Released', text: 'continues with its current template', isWarning: false },

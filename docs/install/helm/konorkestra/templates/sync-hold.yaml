@@ -4,6 +4,8 @@
 {{- $prefix := printf "%s.%s.%s" .name .binding.namespace $id }}
 {{- $originals := dict "ConfigMap" .binding.configMap }}
 {{- with .binding.secret }}{{ $_ := set $originals "Secret" . }}{{ end }}
+{{- /* Helm stores each release in a Secret with this label. */}}
+{{- $notHelms := dict "matchExpressions" (list (dict "key" "owner" "operator" "NotIn" "values" (list "helm"))) }}
 ---
 apiVersion: {{ .apiVersion }}
 kind: MutatingAdmissionPolicy
@@ -15,10 +17,10 @@ spec:
   reinvocationPolicy: Never
   matchConstraints:
     resourceRules:
-      {{- range $kind, $original := $originals }}
-      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [{{ lower $kind }}s], resourceNames: [{{ quote $original }}] }
-      {{- end }}
+      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [configmaps], resourceNames: [{{ quote .binding.configMap }}] }
+      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [secrets] }
       - { apiGroups: [batch], apiVersions: [v1], operations: [CREATE], resources: [jobs] }
+    objectSelector: {{ toJson $notHelms }}
   variables:
     # The resourceVersion also changes with a label, as at each new version of a chart.
     - name: edition
@@ -44,7 +46,32 @@ spec:
           + (object.spec.template.?metadata.?annotations.hasValue()
             ? [] : [JSONPatch{op: 'add', path: '/spec/template/metadata/annotations', value: {}}])
           + [JSONPatch{op: 'add', path: '/spec/template/metadata/annotations/konorkestra~1hook', value: 'true'}]
-{{- include "konor.holdBinding" (list . (printf "%s.marks" $prefix) "") }}
+{{- include "konor.holdBinding" (list . (printf "%s.marks" $prefix) dict) }}
+---
+# Shows kube-sync that an upgrade has changed a Secret, without the right to read it.
+apiVersion: {{ .apiVersion }}
+kind: MutatingAdmissionPolicy
+metadata:
+  name: {{ $prefix }}.editions
+  labels: {{- .labels | nindent 4 }}
+spec:
+  paramKind: { apiVersion: v1, kind: Secret }
+  failurePolicy: Ignore
+  reinvocationPolicy: Never
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [serviceaccounts], resourceNames: [{{ include "konor.parameter" .binding | quote }}] }
+  matchConditions:
+    - name: asked
+      expression: "request.dryRun && params.metadata.name in object.metadata.?annotations[?'konorkestra/secrets'].orValue('').split(',')"
+  mutations:
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          [JSONPatch{op: 'add', path: '/metadata/annotations/konorkestra~1secrets', value:
+            string(object.metadata.annotations['konorkestra/secrets']) + ',' + string(params.metadata.name) + '=' +
+              string(params.metadata.creationTimestamp) + '/' + string(params.metadata.?annotations[?'konorkestra/edition'].orValue(''))}]
+{{- include "konor.holdBinding" (list . (printf "%s.editions" $prefix) (dict "selector" $notHelms)) }}
 ---
 # A pause would hold the template too, but Helm does not wait for a paused Deployment.
 apiVersion: admissionregistration.k8s.io/v1
@@ -141,11 +168,11 @@ spec:
           + [JSONPatch{op: 'add', path: '/metadata/annotations/konorkestra~1released-{{ $id }}', value:
               [variables.isForced ? variables.edition : variables.released[0], variables.released[1], variables.released[2]].join(',')}]
           {{- end }}
-{{- include "konor.holdBinding" (list $ $policy $original) }}
+{{- include "konor.holdBinding" (list $ $policy (dict "name" $original)) }}
 {{- end }}
 {{- end }}
 
-{{/* Takes the context of konor.holdPolicies, the name of a policy, and the name of its parameter if it has one. */}}
+{{/* Takes the context of konor.holdPolicies, the name of a policy, and the name or selector of its parameters. */}}
 {{- define "konor.holdBinding" }}
 {{- $context := first . }}
 {{- $namespace := $context.binding.namespace }}
@@ -158,7 +185,7 @@ metadata:
 spec:
   policyName: {{ index . 1 }}
   {{- with index . 2 }}
-  paramRef: { name: {{ quote . }}, namespace: {{ quote $namespace }}, parameterNotFoundAction: Allow }
+  paramRef: {{ merge (dict "namespace" $namespace "parameterNotFoundAction" "Allow") . | toJson }}
   {{- end }}
   matchResources:
     namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ quote $namespace }} } }
