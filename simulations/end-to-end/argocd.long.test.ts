@@ -1,8 +1,5 @@
 // GitOps delivery and kube-sync against one real Argo CD.
-import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
-import process from 'node:process'
-import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
 import { parse } from 'yaml'
 import {
@@ -185,18 +182,50 @@ withArgo('a deployment with a misspelled project can be deleted', async t => {
   await remove()
 })
 
+type Repository = ReturnType<typeof teamRepository>
+
 /** Returns the YAML block of the manual that starts with `section`. */
 function snippet(section: string): string {
   const blocks = [GUIDE, REFERENCE].flatMap(page => readFileSync(page, 'utf8').split(/```(?:yaml\n)?/))
   return blocks.find(text => text.startsWith(section))?.replaceAll('shop-', '') ?? ''
 }
 
-/** Deploys `web` through an Application with self-heal and the snippet that starts with `section`. */
-async function boundApplication(t: ExecutionContext, namespace: string, section: string) {
+/** Syncs the folder `shop` through an Application with self-heal and the snippet that starts with `section`. */
+async function startApplication(repository: Repository, namespace: string, section: string) {
   const { metadata, spec: setting = {} } = parse(snippet(section))
+  const application = `${APPLICATIONS}/${namespace}`
+  const untilCompared = async (expected: string): Promise<void> => {
+    const head = repository.head()
+    let seen: Application | undefined
+    const holds = async (): Promise<boolean> => {
+      seen = await argo.call<Application>('GET', application)
+      const { history, sync } = seen?.status ?? {}
+      const isIdle = !seen?.operation && !seen?.metadata.annotations?.[REFRESH_ANNOTATION]
+      return isIdle && history?.at(-1)?.revision === head && sync?.status === expected
+    }
+    await argo.call('PATCH', application, { metadata: { annotations: { [REFRESH_ANNOTATION]: 'normal' } } })
+    await pollUntil(`it is ${expected}`, holds, { ...LONG, onTimeout: () => JSON.stringify(seen?.status) })
+  }
+  await argo.call('POST', APPLICATIONS, {
+    apiVersion: 'argoproj.io/v1alpha1',
+    kind: 'Application',
+    metadata: { name: namespace, ...metadata },
+    spec: {
+      ...setting,
+      project: 'default',
+      source: { repoURL: `file://${repository.url}`, path: 'shop', targetRevision: 'main' },
+      destination: { server: OWN_CLUSTER, namespace },
+      syncPolicy: { ...setting.syncPolicy, automated: { selfHeal: true, prune: true } },
+    },
+  })
+  await untilCompared('Synced')
+  return { application, setting, untilCompared }
+}
+
+/** Deploys `web` through an Application. Its binding does not follow the ConfigMap. */
+async function boundApplication(t: ExecutionContext, namespace: string, section: string) {
   const { call, set, start } = await bindNamespace(t, argo, namespace)
   const repository = teamRepository(t)
-  const application = `${APPLICATIONS}/${namespace}`
   const web = deployment('web')
   const references = async () => referencesIn(await call('GET', 'deployments/web')).map(({ name }) => name)
   const from = (name: string) => ({
@@ -212,33 +241,9 @@ async function boundApplication(t: ExecutionContext, namespace: string, section:
     const template = { ...web.spec.template, spec: { containers, volumes } }
     repository.edit({ 'shop/web.json': JSON.stringify(deployment('web', { template })) })
   }
-  const untilCompared = async (expected: string): Promise<void> => {
-    const head = repository.head()
-    let seen: Application | undefined
-    const holds = async (): Promise<boolean> => {
-      seen = await argo.call<Application>('GET', application)
-      const { history, sync } = seen?.status ?? {}
-      const isIdle = !seen?.operation && !seen?.metadata.annotations?.[REFRESH_ANNOTATION]
-      return isIdle && history?.at(-1)?.revision === head && sync?.status === expected
-    }
-    await argo.call('PATCH', application, { metadata: { annotations: { [REFRESH_ANNOTATION]: 'normal' } } })
-    await pollUntil(`it is ${expected}`, holds, { ...LONG, onTimeout: () => JSON.stringify(seen?.status) })
-  }
   commit({})
-  await argo.call('POST', APPLICATIONS, {
-    apiVersion: 'argoproj.io/v1alpha1',
-    kind: 'Application',
-    metadata: { name: namespace, ...metadata },
-    spec: {
-      ...setting,
-      project: 'default',
-      source: { repoURL: `file://${repository.url}`, path: 'shop', targetRevision: 'main' },
-      destination: { server: OWN_CLUSTER, namespace },
-      syncPolicy: { ...setting.syncPolicy, automated: { selfHeal: true, prune: true } },
-    },
-  })
-  await untilCompared('Synced')
-  return { call, set, start, application, setting, web, references, from, commit, untilCompared }
+  const started = await startApplication(repository, namespace, section)
+  return { ...started, call, set, start, web, references, from, commit }
 }
 
 withArgo('with the admission policy, an Application stays Synced, and a commit keeps the copies', async t => {
@@ -323,60 +328,103 @@ withArgo(
   },
 )
 
-withArgo('the hook of the guide fails the sync of an edit that rolls back', async t => {
-  const namespace = 'followed'
+/** Commits a release, which is `IMAGE MODE PASSWORD`. */
+function commitRelease(repository: Repository, release: string): string {
+  const [image, MODE, OTHER = ''] = release.split(' ')
+  const web = deployment('web')
+  Object.assign(web.spec.template.spec.containers[0] ?? {}, { image })
+  const file = (kind: string, name: string, data: object) =>
+    JSON.stringify({ apiVersion: 'v1', kind, metadata: { name }, data })
+  return repository.edit({
+    'shop/map.json': file('ConfigMap', 'config', { MODE }),
+    'shop/secret.json': file('Secret', 'secrets', { OTHER: btoa(OTHER) }),
+    'shop/web.json': JSON.stringify(web),
+  })
+}
+
+/** Deploys the release `v1 first one` through an Application. Its binding follows the ConfigMap. */
+async function followedApplication(t: ExecutionContext, namespace: string) {
   const policy = { uses: 'guarded', with: { waves: ['100%'], bake: '1s' } }
   const binding = { follow: '/shop', canary: { deployment: 'web', for: '1s' } }
-  const { cluster, statuses, start } = await bindNamespace(t, argo, namespace, policy, binding)
-  statuses.set('bad', { ready: false, restartCount: 3, state: { waiting: { reason: 'CrashLoopBackOff' } } })
-  await installPolicy(argo, namespace)
-  const { metadata, spec } = parse(snippet('metadata:'))
-  const hook = parse(snippet('apiVersion: batch/v1'))
+  const bound = await bindNamespace(t, argo, namespace, policy, binding)
+  const { cluster, call, list, modeOf } = bound
   const repository = teamRepository(t)
-  const commit = (MODE: string): void => {
-    const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'config' }, data: { MODE } }
-    const files = Object.entries({ map, hook, web: deployment('web') })
-    repository.edit(
-      Object.fromEntries(files.map(([name, one]) => [`shop/${name}.json`, JSON.stringify(one)])),
-    )
+  commitRelease(repository, 'v1 first one')
+  const { application, untilCompared } = await startApplication(repository, namespace, 'metadata:')
+  await installPolicy(argo, namespace, [{ configMap: 'config', secret: 'secrets', follow: '/shop' }])
+  const probe = () => call('PATCH', 'serviceaccounts/config-konor-current?dryRun=All', {})
+  await pollUntil('the policy is loaded', async () => JSON.stringify(await probe()).includes('/cached'), LONG)
+  const sync = bound.start({ KONOR_URL: cluster.control.url, KONOR_API_KEY: cluster.control.apiKey() })
+
+  const releaseOf = async (pod: unknown): Promise<string> => {
+    const [{ image, envFrom }] = Object(pod).spec.containers
+    const secret = await call('GET', `secrets/${envFrom[1].secretRef.name}`)
+    return `${image} ${await modeOf(pod)} ${atob(secret?.data?.['OTHER'] ?? '')}`
   }
-  const application = `${APPLICATIONS}/${namespace}`
-  const jobs = `/apis/batch/v1/namespaces/${namespace}/jobs`
-  /** Runs the hook's script as the kubelet would. Returns its output and the phase of the sync. */
-  const sync = async (): Promise<string> => {
-    await argo.call('PATCH', application, { operation: { sync: { revision: repository.head() } } })
-    const openJob = async (): Promise<string | undefined> => {
-      const { items = [] } = (await argo.call<{ items: KubeObject[] }>('GET', jobs)) ?? {}
-      return items.find(({ status }) => status?.conditions === undefined)?.metadata.name
-    }
-    const job = `${jobs}/${await pollUntil('the hook starts', openJob, LONG)}`
-    const script = `kubectl() { command kubectl --namespace ${namespace} "$@"; }\n${hook.spec.template.spec.containers[0].command[2]}`
-    const env = { ...process.env, KUBECONFIG: argo.kubeconfig }
-    const output = await promisify(execFile)('sh', ['-c', script], { env, timeout: LONG.timeoutMs }).then(
-      () => undefined,
-      ({ stdout }: { stdout: string }) => stdout,
-    )
-    await finishJob(argo, job, output === undefined ? 'Complete' : 'Failed')
-    const phase = async (): Promise<string> =>
-      Object((await argo.call<Application>('GET', application))?.status).operationState?.phase
-    await pollUntil('the sync ends', async () => (await phase()) !== 'Running', LONG)
-    return `${await phase()} ${output ?? ''}`
+  /** The release of every ReplicaSet with pods, and every status of the Application with its commit. */
+  const seen = { served: new Set<string>(), statuses: new Set<string>() }
+  let now = ''
+  const observe = async (): Promise<void> => {
+    const path = `/apis/apps/v1/namespaces/${namespace}/replicasets`
+    for (const { spec } of (await argo.call<{ items: KubeObject[] }>('GET', path))?.items ?? [])
+      if (spec?.['replicas'] !== 0) seen.served.add(await releaseOf(spec?.['template']))
+    const { status, operation } = (await argo.call<Application>('GET', application)) ?? {}
+    const summary = `${status?.sync?.status} ${status?.health?.status}`
+    seen.statuses.add(`${status?.sync?.revision} ${summary}`)
+    const pods = await Promise.all((await list('pods')).map(releaseOf))
+    now = `${operation ? 'Syncing' : summary}: ${pods.sort().join(', ')}`
   }
-  commit('first')
-  await argo.call('POST', APPLICATIONS, {
-    apiVersion: 'argoproj.io/v1alpha1',
-    kind: 'Application',
-    metadata: { name: namespace, ...metadata },
-    spec: {
-      ...spec,
-      project: 'default',
-      source: { repoURL: `file://${repository.url}`, path: 'shop', targetRevision: 'main' },
-      destination: { server: OWN_CLUSTER, namespace },
-    },
+  const until = (what: string, holds: () => boolean | Promise<boolean>) =>
+    pollUntil(what, () => observe().then(holds), { ...LONG, onTimeout: () => `${now}\n${sync.stderr}` })
+  /** Waits for the Application's status and the release of each pod, including the canary. */
+  const untilSeen = (expected: string) => until(expected, () => now === expected)
+  const untilEvent = (reason: string, count = 1) =>
+    until(
+      `${count} Events are ${reason}`,
+      async () => (await list('events')).filter(one => Object(one).reason === reason).length >= count,
+    )
+  const push = async (release: string): Promise<string> => {
+    const commit = commitRelease(repository, release)
+    await untilCompared('Synced')
+    return commit
+  }
+  await untilEvent('Committed')
+  await until('the hold is armed, and the pods use the copies', async () => {
+    const isArmed = JSON.stringify(await call('GET', 'deployments/web')).includes('konorkestra/released-')
+    return isArmed && (await list('pods')).every(pod => JSON.stringify(pod.spec).includes('secrets-konor-'))
   })
-  const kubeSync = start({ KONOR_URL: cluster.control.url, KONOR_API_KEY: cluster.control.apiKey() })
-  t.is(await sync(), 'Succeeded ')
-  await kubeSync.waitForOutput(/applied revision/, LONG)
-  commit('bad')
-  t.regex(await sync(), /^Failed failed job\S+ was rolled back.*CrashLoopBackOff/)
+  await untilSeen('Synced Healthy: v1 first one')
+  return { ...bound, seen, push, until, untilSeen, untilEvent }
+}
+
+withArgo('a commit waits for its canary, and a rejected one is Progressing until its revert', async t => {
+  const bound = await followedApplication(t, 'followed')
+  const { call, statuses, seen, push, until, untilSeen, untilEvent } = bound
+  statuses.set('second', { ready: false })
+  await push('v2 second two')
+  await untilSeen('Synced Progressing: v1 first one, v2 second two')
+  t.deepEqual([...seen.served], ['v1 first one'])
+  statuses.delete('second')
+  await untilSeen('Synced Healthy: v2 second two')
+  await untilEvent('Committed', 2)
+
+  statuses.set('bad', { ready: false, restartCount: 3, state: { waiting: { reason: 'CrashLoopBackOff' } } })
+  const rejected = await push('v3 bad three')
+  await untilEvent('RolledBack')
+  await untilSeen('Synced Progressing: v2 second two')
+  // Scaling refreshes the status of a held Deployment, and makes self-heal write the rejected template again.
+  await call('PATCH', 'deployments/web/scale', { spec: { replicas: 2 } })
+  await until(
+    'self-heal has run',
+    async () => (await call('GET', 'deployments/web'))?.spec?.['replicas'] === 1,
+  )
+  await untilSeen('Synced Progressing: v2 second two')
+
+  await push('v2 second two')
+  await untilSeen('Synced Healthy: v2 second two')
+  t.deepEqual(
+    [...seen.statuses].filter(one => one.startsWith(rejected) && one.endsWith('Healthy')),
+    [],
+  )
+  t.deepEqual([...seen.served], ['v1 first one', 'v2 second two'])
 })
