@@ -7,6 +7,7 @@
 // failed first) counts as one failure. So does a nonzero exit after all tests passed.
 import { readFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
+import { describeFailures } from './describe-failures.mjs'
 
 const [logFile, statusText] = process.argv.slice(2)
 const status = Number(statusText)
@@ -34,7 +35,7 @@ const failures = failed === 0 && endedBadly ? 1 : failed
 const skipForbidden = skipped > 0 && process.env.CI === 'true'
 if (skipForbidden) console.log('Tests were skipped although CI=true: install what the log names as missing.')
 // Many CI services show only the end of a log, and a failure of an early tier is thousands of lines above it.
-const failedTests = lines.filter(line => /^\s*✘ /.test(line))
+const failedTests = describeFailures(lines)
 if (failedTests.length > 0) console.log(['Failures:', ...failedTests.slice(0, 50)].join('\n'))
 console.log(`${passed} passed, ${failures} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`)
 process.exitCode = failures > 0 || skipForbidden ? status || 1 : 0

@@ -1,5 +1,5 @@
 import { execFile, spawnSync } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
@@ -38,6 +38,34 @@ test('repeats the failed tests above the summary', t => {
   writeFileSync(file, '  ✘ [fail]: early\n  1 test failed\n  ✔ late\n  1 test passed\n')
   const { stdout } = spawnSync(process.execPath, [program, file, '1'], { encoding: 'utf8' })
   t.is(stdout, 'Failures:\n  ✘ [fail]: early\n1 passed, 1 failed\n')
+})
+
+const FAILING_TESTS = `import test from 'ava'
+test('waits', async () => { throw new Error('timed out\\nCall log:\\n  - waiting for a link\\n  - fourth') })
+test('waits again', async () => { throw new TypeError('no such field') })
+test('differs', t => t.deepEqual({ a: 1, b: 2, c: 3, d: 4 }, { a: 1, b: 2, c: 3, d: 5 }))
+test('crashes', () => new Promise(() => setTimeout(() => { throw new Error('in a timer') })))
+`
+
+test('each failure has its location and the first lines of its error', t => {
+  const cwd = tempDir(t)
+  symlinkSync(join(findProjectRoot(), 'node_modules'), join(cwd, 'node_modules'))
+  writeFileSync(join(cwd, 'package.json'), '{}')
+  writeFileSync(join(cwd, 'a.test.mjs'), FAILING_TESTS)
+  const run = (...args: readonly string[]): string =>
+    spawnSync(process.execPath, args, { cwd, encoding: 'utf8' }).stdout
+  writeFileSync(join(cwd, 'log'), run('node_modules/.bin/ava', '--serial', 'a.test.mjs'))
+  t.deepEqual(run(program, 'log', '1').split('\n').slice(0, 9), [
+    'Failures:',
+    '  ✘ [fail]: waits Rejected promise returned by test',
+    '      a.test.mjs:2: Error: timed out | Call log: | - waiting for a link',
+    '  ✘ [fail]: waits again Rejected promise returned by test',
+    '      a.test.mjs:3: TypeError: no such field',
+    '  ✘ [fail]: differs',
+    '      a.test.mjs:4: Difference (- actual, + expected): | - d: 4, | + d: 5,',
+    '  Uncaught exception in a.test.mjs',
+    '      a.test.mjs:5: Error: in a timer',
+  ])
 })
 
 test('a run that exits before its tests or has none fails', async t => {
