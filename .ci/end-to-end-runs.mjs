@@ -77,6 +77,7 @@ const TESTS = [
   ...[
     'overview',
     'onboarding',
+    'late-responses',
     'changes',
     'rollout',
     'rollout-card',

@@ -7,6 +7,9 @@ import { type Scenario, runScenarios } from './run-scenarios.test.kit.ts'
 
 const testInBrowser = testWith('chromium')
 
+/** A page reads the user's permissions only once, so a Namespace must exist before it opens. */
+const WAIT = { prefer: 'wait=60' }
+
 const press = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click()
 
 async function reviewAndApply(page: Page, heading: string): Promise<void> {
@@ -130,13 +133,18 @@ const makesAndRevokesKeys: Scenario = async (t, { ben, person, page }) => {
   await press(page, 'Revoke the key board')
   await row.getByText('revoked').waitFor()
 
-  await ben('POST', 'apply', manifests('Team devs { members: [ana] }', 'Namespace /pay { owner: devs }'))
+  await ben(
+    'POST',
+    'apply',
+    manifests('Team devs { members: [ana] }', 'Namespace /pay { owner: devs }'),
+    WAIT,
+  )
   await person.goTo('/keys')
   await page.getByRole('status').getByText('it affects the whole cluster').waitFor()
 }
 
 const submitsChangeRequest: Scenario = async (_, { ben, person, page }) => {
-  await ben('POST', 'apply', manifests('Namespace /agreed { roles: { editor: [devs] }, approvals: 1 }'))
+  await ben('POST', 'apply', manifests('Namespace /agreed { roles: { editor: [devs] }, approvals: 1 }'), WAIT)
   await person.goTo('/begin/config')
   await page.getByLabel('Path').fill('/agreed/web')
   await page.getByLabel('Key 1', { exact: true }).fill('limit')

@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks'
 import { navigate, useRoute, withQuery } from '../app/route.ts'
 
 /** A value that is its own text, or a value with its text. */
@@ -43,6 +44,37 @@ export function QuerySelect({ name, ...select }: SelectProps & { readonly name: 
   const route = useRoute()
   return (
     <Select {...select} choose={value => navigate(withQuery(route, { [name]: value }), { replace: true })} />
+  )
+}
+
+interface FilterInputProps {
+  readonly label: string
+  readonly value: string
+  readonly choose: (value: string) => void
+  readonly placeholder?: string
+  /** The ID of a list of suggestions. */
+  readonly list?: string
+  readonly onFocus?: () => void
+}
+
+/** A filter that applies on Enter or blur. It holds the text until then, because each render resets it to `value`. */
+export function FilterInput({ label, value, choose, ...rest }: FilterInputProps) {
+  const [typed, setTyped] = useState<string>()
+  return (
+    <label>
+      {label}{' '}
+      <input
+        {...rest}
+        type="search"
+        aria-label={label}
+        value={typed ?? value}
+        onInput={({ currentTarget }) => setTyped(currentTarget.value)}
+        onChange={({ currentTarget }) => {
+          choose(currentTarget.value.trim())
+          setTyped(undefined)
+        }}
+      />
+    </label>
   )
 }
 

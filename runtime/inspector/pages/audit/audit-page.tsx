@@ -5,6 +5,7 @@ import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { readNewestFirst } from '../../data/read-newest-first.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { Urgent } from '../jobs/job-change.tsx'
+import { FilterInput } from '../../parts/inputs.tsx'
 import { JsonView } from '../../parts/json-view.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
@@ -40,15 +41,13 @@ export function AuditPage() {
       <Heading title="Audit" aside={<StepLink href="/audit/ran">Point-in-time lookup</StepLink>} />
       <p class="fields">
         {Object.entries(FILTERS).map(([name, example]) => (
-          <label key={name}>
-            {capitalize(name)}{' '}
-            <input
-              type="search"
-              value={query.get(name) ?? ''}
-              placeholder={example}
-              onChange={event => choose(name, event.currentTarget.value.trim())}
-            />
-          </label>
+          <FilterInput
+            key={name}
+            label={capitalize(name)}
+            value={query.get(name) ?? ''}
+            placeholder={example}
+            choose={value => choose(name, value)}
+          />
         ))}
         {TIMES.map(name => (
           <TimeField

@@ -1,8 +1,9 @@
 import type { ComponentChildren } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type { DeploymentView } from '../../../core/contract/deployment-views.ts'
 import type { DiffView } from '../../../core/contract/views.ts'
 import type { JobView } from '../../../core/contract/views.ts'
+import { yamlText } from '../../../lib/text/yaml-text.ts'
 import { useList } from '../../app/list.ts'
 import { navigate } from '../../app/route.ts'
 import { getJson, Problem, problemOf, send } from '../../data/api.ts'
@@ -199,15 +200,12 @@ function Preview({ diff, isChange }: { readonly diff: DiffView; readonly isChang
 }
 
 function AsYaml({ order }: { readonly order: Order }) {
-  const [yaml, setYaml] = useState<{ yamlText(value: unknown): string }>()
-  // Load the 30 kB YAML library lazily. Until then, show JSON, which is also valid YAML.
-  useEffect(() => void import('../../../lib/text/yaml-text.ts').then(setYaml, () => undefined), [])
   return (
     <>
       <h3>
         Manifest for Git or <code>konor apply -f</code>
       </h3>
-      <Copyable name="the YAML" text={yaml?.yamlText(order) ?? JSON.stringify(order, null, 2)} />
+      <Copyable name="the YAML" text={yamlText(order)} />
     </>
   )
 }

@@ -3,7 +3,7 @@ import { isPath } from '../../../../actors/domain/names.ts'
 import { useAll } from '../../app/list.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { keyHref } from '../../parts/format-text.ts'
-import { Options, Select } from '../../parts/inputs.tsx'
+import { FilterInput, Options, Select } from '../../parts/inputs.tsx'
 import type { GroupView, HistoryView, JobView } from '../../../core/contract/views.ts'
 
 const PERIODS: ReadonlyMap<string, string> = new Map([
@@ -108,28 +108,15 @@ interface NameFieldProps {
 
 function NameField({ label, list, value, choose }: NameFieldProps) {
   const [isUsed, setUsed] = useState(false)
-  const [typed, setTyped] = useState<string>()
   const { data } = useAll<{ readonly name?: string; readonly path?: string }>(isUsed ? list : undefined, {
     hasOwnPointInTime: true,
   })
   return (
-    <label>
-      {label}{' '}
-      <input
-        type="search"
-        aria-label={label}
-        list={`names-${label}`}
-        value={typed ?? value}
-        onFocus={() => setUsed(true)}
-        onInput={({ currentTarget }) => setTyped(currentTarget.value)}
-        onChange={({ currentTarget }) => {
-          choose(currentTarget.value.trim())
-          setTyped(undefined)
-        }}
-      />
+    <>
+      <FilterInput {...{ label, value, choose }} list={`names-${label}`} onFocus={() => setUsed(true)} />
       <datalist id={`names-${label}`}>
         <Options of={data?.items.map(({ name, path }) => name ?? path ?? '') ?? []} />
       </datalist>
-    </label>
+    </>
   )
 }

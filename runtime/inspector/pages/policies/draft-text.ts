@@ -3,7 +3,7 @@ import { checkMachine } from '../../../../policies/kit/check-machine.ts'
 import { type Fields, isFields, plainMachine } from '../../../../policies/kit/plain-machine.ts'
 import type { PolicyView } from '../../../core/contract/views.ts'
 import type { Declared } from '../setup/documents.ts'
-import type * as Yaml from 'yaml'
+import { Lexer, parse, YAMLError } from 'yaml'
 import { findMisleadingSpace } from '../../../lib/text/no-break-spaces.ts'
 
 /** Returns the manifest that declares a policy. Built-in names are reserved, so a copy gets another name. */
@@ -39,18 +39,15 @@ export interface ParsedDraft {
 }
 
 /** Parses a draft as it is typed, or returns why it cannot be drawn. Central does the full validation. */
-export function readDraft(
-  yaml: typeof Yaml,
-  text: string,
-): ParsedDraft | { readonly errors: readonly string[] } {
-  const space = findMisleadingSpace(text, yaml.Lexer)
+export function readDraft(text: string): ParsedDraft | { readonly errors: readonly string[] } {
+  const space = findMisleadingSpace(text, Lexer)
   if (space !== undefined) return { errors: [`Line ${space.line}: ${space.message}`] }
   let document: unknown
   try {
     // The JSON round trip rejects a recursive alias.
-    document = JSON.parse(JSON.stringify(yaml.parse(text, { logLevel: 'error' }) ?? null))
+    document = JSON.parse(JSON.stringify(parse(text, { logLevel: 'error' }) ?? null))
   } catch (thrown) {
-    const isSeveral = thrown instanceof yaml.YAMLError && thrown.code === 'MULTIPLE_DOCS'
+    const isSeveral = thrown instanceof YAMLError && thrown.code === 'MULTIPLE_DOCS'
     const [first = ''] = (thrown as Error).message.split(':\n')
     return {
       errors: [isSeveral ? 'A draft must contain exactly one policy. Remove the other documents.' : first],

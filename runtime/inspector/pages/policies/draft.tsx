@@ -1,8 +1,7 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import type * as Yaml from 'yaml'
 import { isPreset } from '../../../../actors/domain/policy-presets.ts'
 import type { StateConfig } from '../../../../actors/domain/statechart.ts'
-import type { yamlText } from '../../../lib/text/yaml-text.ts'
+import { yamlText } from '../../../lib/text/yaml-text.ts'
 import type { GroupView, PolicyView } from '../../../core/contract/views.ts'
 import { Statechart } from '../../statechart/statechart.tsx'
 import { useResource } from '../../data/resource.ts'
@@ -25,33 +24,19 @@ const DEBOUNCE_MS = 300
 /** A list or map is written on one line if its JSON is at most this long. */
 const ONE_LINE_MAX = 48
 
-type YamlLibrary = typeof Yaml & { readonly yamlText: typeof yamlText }
-
-async function loadYaml(): Promise<YamlLibrary> {
-  const [parser, writer] = await Promise.all([import('yaml'), import('../../../lib/text/yaml-text.ts')])
-  return { ...parser, ...writer }
-}
-
 /** Edits, checks, rehearses and applies a policy next to its statechart. */
-export function Draft(props: DraftProps) {
-  const [yaml, setYaml] = useState<YamlLibrary | 'failed'>()
-  useEffect(() => void loadYaml().then(setYaml, () => setYaml('failed')), [])
-  if (yaml === 'failed') return <p role="alert">The editor could not be loaded. Reload the page.</p>
-  return yaml === undefined ? <p class="quiet">Loading…</p> : <Editor {...props} yaml={yaml} />
-}
-
-function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: YamlLibrary }) {
-  const original = useMemo(() => yaml.yamlText(manifestOf(policy), ONE_LINE_MAX), [policy.specDigest])
+export function Draft({ policy, groups }: DraftProps) {
+  const original = useMemo(() => yamlText(manifestOf(policy), ONE_LINE_MAX), [policy.specDigest])
   const edit = useEdit<{ text: string }>(`draft/${policy.name}`, {
     document: manifestOf(policy),
     specDigest: policy.specDigest,
   })
   const { text = original } = edit.changed
   const setText = (next: string): void => (next === original ? edit.discard() : edit.change({ text: next }))
-  const [read, setRead] = useState(() => readDraft(yaml, text))
+  const [read, setRead] = useState(() => readDraft(text))
   const [playback, setPlayback] = useState<Playback>()
   useEffect(() => {
-    const timer = window.setTimeout(() => setRead(readDraft(yaml, text)), DEBOUNCE_MS)
+    const timer = window.setTimeout(() => setRead(readDraft(text)), DEBOUNCE_MS)
     return () => window.clearTimeout(timer)
   }, [text])
   const { drawn, errors } = useLastValidDraft(read, policy)
@@ -88,7 +73,7 @@ function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: YamlLibr
       </Panel>
       <Guarantees manifest={text} playback={playback} onPlay={setPlayback} />
       <PolicyRehearsal key={text} manifest={text} name={drawn.name} groups={groups} />
-      <ApplyDraft {...{ policy, yaml, text, edit }} />
+      <ApplyDraft {...{ policy, text, edit }} />
       <Panel title="Export">
         <p>
           <a
@@ -107,15 +92,14 @@ function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: YamlLibr
 
 interface ApplyDraftProps {
   readonly policy: PolicyView
-  readonly yaml: typeof Yaml
   readonly text: string
   readonly edit: Edit<{ text: string }>
 }
 
 /** A draft replaces the policy that it started from. Under another name, it creates a policy. */
-function ApplyDraft({ policy, yaml, text, edit }: ApplyDraftProps) {
+function ApplyDraft({ policy, text, edit }: ApplyDraftProps) {
   // The diagram's copy of the draft is debounced, so it may have an older name than the text.
-  const read = useMemo(() => readDraft(yaml, text), [text])
+  const read = useMemo(() => readDraft(text), [text])
   const { name, document } = 'errors' in read ? { name: policy.name, document: edit.base.document } : read
   const isNew = policy.builtIn || name !== policy.name
   const { form, review } = useReview(

@@ -4,7 +4,7 @@ import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
 import { ResourceForm } from '../setup/resource-form.tsx'
 import { type Option, optionsOf, optionText } from '../setup/documents.ts'
-import { OptionFields, type TypedOptions, useOptionValues } from '../setup/option-fields.tsx'
+import { OptionFields, type TypedOptions, parseOptions } from '../setup/option-fields.tsx'
 import { useEdit } from '../setup/use-edit.tsx'
 import { manifestOf } from './draft-text.ts'
 
@@ -87,7 +87,7 @@ function OptionsForm({
     ...Object.fromEntries(kept.map(([key, value]) => [key, optionText(value)])),
     ...edit.changed,
   }
-  const { given, wrong } = useOptionValues(options, edit.changed)
+  const { given, wrong } = parseOptions(options, edit.changed)
   if (options.length === 0) return <p>This policy has no options.</p>
   return (
     <ResourceForm

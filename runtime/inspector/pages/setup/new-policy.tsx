@@ -7,7 +7,7 @@ import { Field } from '../../parts/form.tsx'
 import { Loaded } from '../../parts/panel.tsx'
 import { ResourceForm } from './resource-form.tsx'
 import { documentOf, optionsOf } from './documents.ts'
-import { OptionFields, useOptionValues } from './option-fields.tsx'
+import { OptionFields, parseOptions } from './option-fields.tsx'
 
 interface Draft {
   readonly name: string
@@ -38,7 +38,7 @@ function PolicyForm({ builtIn }: { readonly builtIn: readonly PolicyView[] }) {
   const name = draft.name.trim()
   const base = builtIn.find(one => one.name === uses)
   const options = optionsOf(base?.options ?? {}, base?.with ?? {})
-  const { given, wrong } = useOptionValues(options, typed)
+  const { given, wrong } = parseOptions(options, typed)
   return (
     <ResourceForm
       document={documentOf(

@@ -1,9 +1,9 @@
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useRef, useState } from 'preact/hooks'
+import { Lexer, parse as parseYaml } from 'yaml'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { tryParseJson } from '../../../lib/text/try-parse-json.ts'
 import { Field } from '../../parts/form.tsx'
 import { ShowButton } from '../../parts/redacted.tsx'
-import type * as Yaml from 'yaml'
 import { type Option, optionValue } from './documents.ts'
 import { findMisleadingSpace } from '../../../lib/text/no-break-spaces.ts'
 
@@ -46,18 +46,16 @@ export function OptionFields({ options, typed, change }: OptionFieldsProps) {
 }
 
 /** Parses the options that are filled in. Central validates them. */
-export function useOptionValues(options: readonly Option[], typed: Partial<TypedOptions>) {
-  const [yaml, setYaml] = useState<typeof Yaml>()
-  useEffect(() => void import('yaml').then(setYaml, () => undefined), [])
+export function parseOptions(options: readonly Option[], typed: Partial<TypedOptions>) {
   const given: Record<string, unknown> = {}
   let wrong: string | undefined
   for (const option of options) {
     const text = typed[option.name] ?? ''
     if (text.trim() === '') continue
     const parse = (one: string): unknown => {
-      if (yaml && findMisleadingSpace(one, yaml.Lexer))
+      if (findMisleadingSpace(one, Lexer))
         wrong ??= `${option.name} has a no-break space: use an ordinary space, or quote the text`
-      return yaml === undefined ? JSON.parse(one) : yaml.parse(one)
+      return parseYaml(one)
     }
     try {
       given[option.name] = optionValue(option, text, parse)

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import type { DiffView } from '../../../core/contract/views.ts'
+import { yamlText } from '../../../lib/text/yaml-text.ts'
 import { navigate } from '../../app/route.ts'
 import { getJson, Problem, send } from '../../data/api.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
@@ -77,7 +78,8 @@ export function ResourceForm({
 /** Returns a form with the button Review, and the review that follows. Only a reviewed document can be applied. */
 export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
   const { document, yaml, base, denied } = props
-  const of = JSON.stringify([document, yaml, base?.specDigest, props.sealed])
+  // An empty `sealed` becomes undefined when the form learns that no Schema applies. The review stays valid.
+  const of = JSON.stringify([document, yaml, base?.specDigest, props.sealed ?? []])
   const [last, setReviewed] = useState<Reviewed>()
   const reviewed = last?.of === of ? last : undefined
   const isSame = base !== undefined && fieldChanges(base.document, document).length === 0
@@ -203,14 +205,9 @@ async function assertNameIsFree({
 }
 
 function AsYaml({ document }: { readonly document: Declared }) {
-  const [yaml, setYaml] = useState<{ yamlText(value: unknown): string }>()
-  // Until the YAML library loads, show JSON, which is also valid YAML.
-  useEffect(() => void import('../../../lib/text/yaml-text.ts').then(setYaml, () => undefined), [])
-  // Quote strings such as `yes` and `0644`, as `konor apply` requires.
-  const toYaml = (one: Declared): string => yaml?.yamlText(one) ?? JSON.stringify(one, null, 2)
   return (
     <>
-      <SecretText name="the YAML" text={toYaml(document)} redacted={toYaml(redactedDocument(document))} />
+      <SecretText name="the YAML" text={yamlText(document)} redacted={yamlText(redactedDocument(document))} />
       <p class="quiet">
         You can also save this YAML to a file and run <code>konor apply -f FILE</code>.
       </p>
