@@ -400,7 +400,7 @@ async function followedApplication(t: ExecutionContext, namespace: string) {
 withArgo('a commit waits for its canary, and a rejected one is Progressing until its revert', async t => {
   const bound = await followedApplication(t, 'followed')
   const { call, statuses, seen, push, until, untilSeen, untilEvent } = bound
-  statuses.set('second', { ready: false })
+  statuses.set('second', { ready: false, state: { waiting: { reason: 'ContainerCreating' } } })
   await push('v2 second two')
   await untilSeen('Synced Progressing: v1 first one, v2 second two')
   t.deepEqual([...seen.served], ['v1 first one'])
