@@ -5,7 +5,7 @@ import { type Binding, originalName } from './copies.ts'
 import type { KubeApi } from './kube-api.ts'
 import { NamespaceApi } from './namespace-api.ts'
 import { idOf, referencesIn } from './references.ts'
-import { changedKeys, type Digests } from './release-record.ts'
+import { changedKeys, type Decision, type Digests } from './release-record.ts'
 
 /** In a dry run on the parameter, the policy appends `NAME=EDITION` for each Secret that this annotation names. */
 const QUESTION = 'konorkestra/secrets'
@@ -15,6 +15,8 @@ const SECRETS_MAX = 100
 /** The editions of the ConfigMap and of the other Secrets at one time. */
 export interface Editions {
   readonly configMap: string
+  /** Identifies the held templates. A correction can change them and a Secret without another edit. */
+  readonly templates: string
   readonly secrets: Digests
 }
 
@@ -27,8 +29,11 @@ export interface OtherSecrets {
     | undefined
 }
 
+/** Omits copies, which never change. */
 function secretsOf(workload: KubeObject): readonly string[] {
-  return referencesIn(workload).flatMap(({ kind, name }) => (kind === 'Secret' ? originalName(name) : []))
+  return referencesIn(workload).flatMap(({ kind, name }) =>
+    kind === 'Secret' && name === originalName(name) ? name : [],
+  )
 }
 
 /** The Role cannot read these Secrets, so this asks the admission policy. A missing Secret has no edition. */
@@ -56,23 +61,24 @@ export async function editionsOf(
  * is no part of the upgrade.
  *
  * @param workloads The users of the ConfigMap, with the templates that serve.
- * @param isEdited The ConfigMap has data that is not released.
- * @param isSettled No further write of the same upgrade can follow.
+ * @param isEdited The ConfigMap has data that is not released, and this process has seen the state before it.
+ * @param isQuiet No further write of the same upgrade can follow.
  */
 export function trackOtherSecrets(
   stored: OtherSecrets | undefined,
   present: Editions,
   workloads: readonly KubeObject[],
-  { isEdited, isSettled }: { readonly isEdited: boolean; readonly isSettled: boolean },
+  { isEdited, isQuiet }: { readonly isEdited: boolean; readonly isQuiet: boolean },
 ): OtherSecrets {
   if (stored === undefined) return { settled: present }
   const { settled, upgrade } = stored
   const known = new Map(settled.secrets)
-  const isNewEdit = isEdited && settled.configMap !== present.configMap
+  const isNewEdit =
+    isEdited && (settled.configMap !== present.configMap || settled.templates !== present.templates)
   const changed = isNewEdit ? changedKeys(settled.secrets, present.secrets).filter(one => known.has(one)) : []
   const users = workloads.filter(one => secretsOf(one).some(name => changed.includes(name)))
   return {
-    settled: isSettled ? present : settled,
+    settled: isQuiet ? present : settled,
     upgrade:
       users.length === 0
         ? upgrade
@@ -82,4 +88,10 @@ export function trackOtherSecrets(
             workloads: [...new Set([...(upgrade?.workloads ?? []), ...users.map(idOf)])],
           },
   }
+}
+
+/** Drops the upgrade after its commit, or after the original has returned to the released data. */
+export function withoutEndedUpgrade(others: OtherSecrets, { record, isPending }: Decision): OtherSecrets {
+  const isOpen = record.uncommitted !== undefined || (isPending && others.upgrade?.edition !== record.edition)
+  return isOpen ? others : { settled: others.settled }
 }

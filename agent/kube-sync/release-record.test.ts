@@ -14,7 +14,7 @@ test('a change that replaces an edit releases no template and no Secret', t => {
     isCommitted: true,
     result: 'replaced',
     deploys: [],
-    isSecretSettled: true,
+    isQuiet: true,
   }
   const deploys = ['Deployment/web']
   const present = { ...seen.present, secret: { edition: '2', id: '2' } }
@@ -23,6 +23,23 @@ test('a change that replaces an edit releases no template and no Secret', t => {
   t.false(decide(RELEASED, seen).isPending)
   // Another layer hides the key of a committed edit.
   t.false(decide(RELEASED, { ...seen, deploys, result: 'committed' }).isPending)
+})
+
+test('a mitigation with the values of a rejected edit does not release its template', t => {
+  const present = release('a2', 'b1')
+  const deploys = ['Deployment/web']
+  const seen = { present, values: present.digests, deploys, isQuiet: true }
+  t.true(decide(RELEASED, { ...seen, result: 'failed', isCommitted: false, isMitigation: true }).isPending)
+  t.true(decide(RELEASED, { ...seen, result: 'replaced', isCommitted: true }).isPending)
+  // The canary of a retry has run that template.
+  t.false(decide(RELEASED, { ...seen, result: 'failed', isCommitted: false }).isPending)
+})
+
+test('the hold outlasts the first writes of a rollback', t => {
+  const present = { ...RELEASED, edition: 'restored' }
+  const seen = { present, values: present.digests, deploys: ['Deployment/web'], isCommitted: true }
+  t.true(decide(RELEASED, { ...seen, result: 'pending', isQuiet: false }).isPending)
+  t.false(decide(RELEASED, { ...seen, result: 'pending', isQuiet: true }).isPending)
 })
 
 test('an unreleased edit is outdated once the original has other data', t => {

@@ -33,12 +33,13 @@ export interface Observation {
   /** The values that the workloads are about to get. */
   readonly values: Digests
   readonly isCommitted: boolean
+  readonly isMitigation?: boolean | undefined
   /** What the follower knows about the present data. `replaced`: another change was committed in its place. */
   readonly result: 'pending' | 'committed' | 'failed' | 'replaced'
   /** The workloads whose templates have changed since the edit. */
   readonly deploys: readonly string[]
-  /** Whether the Secret has been unchanged for so long that no edit of the same upgrade can follow. */
-  readonly isSecretSettled: boolean
+  /** Whether the objects have been unchanged for so long that no write of the same upgrade can follow. */
+  readonly isQuiet: boolean
 }
 
 export interface Decision {
@@ -95,6 +96,16 @@ export function isOutdated(
   return [released, present].every(other => carries(values, other, { digests: submitted }))
 }
 
+/** Only a candidate has a canary, so no other revision may release a rejected template. */
+function skipsRejection({ result, isCommitted, isMitigation }: Observation): boolean {
+  return (result === 'failed' || result === 'replaced') && (isCommitted || isMitigation === true)
+}
+
+/** A rollback restores the ConfigMap before the templates, which must not start with the earlier data. */
+function isReturning(released: Release, { present, isQuiet }: Observation): boolean {
+  return released.edition !== present.edition && !isQuiet
+}
+
 export function decide(stored: ReleaseRecord | undefined, seen: Observation): Decision {
   const { present, values, isCommitted, result, deploys } = seen
   const { uncommitted, rejected, ...last }: ReleaseRecord = stored ?? present
@@ -109,8 +120,9 @@ export function decide(stored: ReleaseRecord | undefined, seen: Observation): De
   const isAlone = deploys.length === 0 && last.secret?.id === present.secret?.id
   // The canary of a replacing change has run the earlier template.
   const isSettled = isCommitted && (result === 'committed' || (result === 'replaced' && isAlone))
+  const mayRelease = isAlone || !skipsRejection(seen)
 
-  if (edited.length > 0 && (carries(values, last, present) || isSettled)) {
+  if (edited.length > 0 && ((mayRelease && carries(values, last, present)) || isSettled)) {
     if (isCommitted) return decision(present)
     const all = [...new Set([...(uncommitted?.deploys ?? []), ...deploys])]
     return decision({ ...present, uncommitted: { before: uncommitted?.before ?? last, deploys: all } })
@@ -121,11 +133,13 @@ export function decide(stored: ReleaseRecord | undefined, seen: Observation): De
   if (uncommitted !== undefined && isBackAt(uncommitted.before))
     return { record: uncommitted.before, isPending: true, rolledBack: uncommitted.deploys }
   const open = isCommitted ? undefined : uncommitted
+  if (edited.length === 0 && isReturning(last, seen))
+    return decision({ ...last, rejected, uncommitted: open }, true)
   if (edited.length === 0) {
     const missing = changedKeys(values, present.digests)
     return decision({
       ...present,
-      secret: seen.isSecretSettled ? present.secret : (last.secret ?? present.secret),
+      secret: seen.isQuiet ? present.secret : (last.secret ?? present.secret),
       rejected: rejected?.some(key => missing.includes(key)) === true ? rejected : undefined,
       uncommitted: open,
     })

@@ -360,7 +360,12 @@ withKubernetes('a Secret that the binding does not name never meets another rele
     /konorkestra\/(direct|held)-/.test(await template()),
   )
   await call('PATCH', 'deployments/web/scale', { spec: { replicas: 3 } })
-  await until('a third pod starts', async () => (await list('pods')).length === 3)
+  await until('three pods run the new template', async () => {
+    const { replicas, updatedReplicas, availableReplicas } = Object(
+      (await call('GET', 'deployments/web'))?.status,
+    )
+    return [replicas, updatedReplicas, availableReplicas].every(count => count === 3)
+  })
   t.deepEqual(starts(), ['v3 second two'])
 
   t.is(await tool('helm', 'rollback', 'shop', '--force-conflicts'), 'succeeded')

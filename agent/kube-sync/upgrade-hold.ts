@@ -11,7 +11,7 @@ import { type FollowState, FollowStore, upgradeInProgress } from './follow-state
 import { HeldDeployment } from './held-deployment.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
 import { type Notice, notify } from './original-events.ts'
-import { editionsOf, type OtherSecrets, trackOtherSecrets } from './other-secrets.ts'
+import { editionsOf, type OtherSecrets, trackOtherSecrets, withoutEndedUpgrade } from './other-secrets.ts'
 import { idOf, uses } from './references.ts'
 import {
   changedKeys,
@@ -27,8 +27,8 @@ import {
 } from './release-record.ts'
 import { ReleasedSecret } from './released-secret.ts'
 
-/** Helm writes the Secret before the ConfigMap, and a pass can fall between them. */
-const SECRET_SETTLE_MS = 2_500
+/** Helm writes the Secret, the ConfigMap and the workloads in turn, and a pass can fall between them. */
+const QUIET_MS = 2_500
 
 /** What the admission parameter stores between two passes. */
 export interface HoldRecord extends ReleaseRecord {
@@ -73,7 +73,9 @@ export class UpgradeHold {
   readonly #ports: SyncPorts
   readonly #secrets: ReleasedSecret
   readonly #id: string
-  #secretSeen: { readonly id: string; readonly atMs: number } | undefined
+  #lastChange: { readonly id: string; readonly atMs: number } | undefined
+  /** Changes from the time before this process started can be hours apart. */
+  #hasWatched = false
   /** The last notice of each reason. */
   readonly #reported = new Map<string, string>()
 
@@ -117,8 +119,7 @@ export class UpgradeHold {
     const hasDeploy = (one: KubeObject): boolean =>
       this.#has(one, HELD) ? held.get(idOf(one))?.hasDeploy === true : this.#has(one, DIRECT)
     const isEdited = stored !== undefined && changedKeys(stored.digests, present.digests).length > 0
-    const serving = workloads.map(one => held.get(idOf(one))?.serving ?? one)
-    const { isSettled, others, unheld } = await this.#readSecrets(whole, present, serving, isEdited)
+    const { isQuiet, others, unheld } = await this.#readSecrets(whole, present, workloads, held, isEdited)
     const values = digestsOf(dataOf(this.#binding, snapshot).plain)
     const isCommitted = snapshot.revision === committedRevision
     const isCandidate = !isCommitted && isMitigation !== true
@@ -130,7 +131,13 @@ export class UpgradeHold {
       deploys: workloads.filter(one => hasDeploy(one) || unheld.includes(idOf(one))).map(idOf),
       result: isEdited ? resultOf(original, state) : ('pending' as const),
     }
-    const decision = decide(stored, { ...seen, values, isCommitted, isSecretSettled: isSettled })
+    const decision = decide(stored, {
+      ...seen,
+      values,
+      isCommitted,
+      isMitigation,
+      isQuiet,
+    })
     const { record, isPending } = decision
     const id = record.secret?.id
     const isReplaced = originalSecret !== undefined && id !== undefined && id !== present.secret?.id
@@ -140,16 +147,23 @@ export class UpgradeHold {
       .filter(one => this.#has(one, HELD) && !isPending && (record.rejected === undefined || hasDeploy(one)))
       .map(idOf)
     const templates = seen.deploys.flatMap(one => held.get(one)?.digest ?? [])
-    const isWaiting = isPending && (templates.length > 0 || isReplaced)
+    const isWaiting = isPending && isEdited && (templates.length > 0 || isReplaced)
     const waiting = isWaiting ? digestOf([present.secret?.id ?? '', ...templates]).slice(0, 16) : undefined
     const { before = present, deploys = [] } = record.uncommitted ?? {}
     const defersEdits = deploys.length > 0 && changedKeys(before.digests, present.digests).length > 0
-    const isOpen = isPending || record.uncommitted !== undefined
+    // An earlier template must not restart with the edit before the deploy tool has written the new one.
+    const isDue = (one: KubeObject): boolean =>
+      this.#has(one, HELD) || this.#has(one, DIRECT) || !this.#canHold(one)
     return {
       ...decision,
       ...seen,
-      record: { ...record, others: isOpen ? others : { settled: others.settled } },
-      unheld: isPending ? unheld : [],
+      record: { ...record, others: withoutEndedUpgrade(others, decision) },
+      unheld: isPending
+        ? workloads
+            .filter(isDue)
+            .map(idOf)
+            .filter(one => unheld.includes(one))
+        : [],
       waiting,
       defersEdits,
       original,
@@ -163,18 +177,29 @@ export class UpgradeHold {
   async #readSecrets(
     stored: HoldRecord | undefined,
     present: Release,
-    serving: readonly KubeObject[],
+    workloads: readonly KubeObject[],
+    held: ReadonlyMap<string, HeldDeployment>,
     isEdited: boolean,
-  ): Promise<{ isSettled: boolean; others: OtherSecrets; unheld: readonly string[] }> {
+  ): Promise<{ isQuiet: boolean; others: OtherSecrets; unheld: readonly string[] }> {
     const { api, clock } = this.#ports
-    const users = serving.filter(one => uses(one, { kind: 'ConfigMap', original: this.#binding.configMap }))
-    const editions = { configMap: present.edition, secrets: await editionsOf(this.#binding, users, api) }
+    const users = workloads
+      .map(one => held.get(idOf(one))?.serving ?? one)
+      .filter(one => uses(one, { kind: 'ConfigMap', original: this.#binding.configMap }))
+    const editions = {
+      configMap: present.edition,
+      templates: digestOf(users.map(one => held.get(idOf(one))?.digest ?? '')).slice(0, 10),
+      secrets: await editionsOf(this.#binding, users, api),
+    }
     const id = JSON.stringify([present.secret?.id, editions])
-    if (this.#secretSeen?.id !== id) this.#secretSeen = { id, atMs: clock.monotonicMs() }
-    const isSettled = clock.monotonicMs() - this.#secretSeen.atMs >= SECRET_SETTLE_MS
-    const others = trackOtherSecrets(stored?.others, editions, users, { isEdited, isSettled })
+    if (this.#lastChange?.id !== id) this.#lastChange = { id, atMs: clock.monotonicMs() }
+    const isQuiet = clock.monotonicMs() - this.#lastChange.atMs >= QUIET_MS
+    const others = trackOtherSecrets(stored?.others, editions, users, {
+      isEdited: isEdited && this.#hasWatched,
+      isQuiet,
+    })
+    this.#hasWatched ||= isQuiet
     const { upgrade } = others
-    return { isSettled, others, unheld: upgrade?.edition === present.edition ? upgrade.workloads : [] }
+    return { isQuiet, others, unheld: upgrade?.edition === present.edition ? upgrade.workloads : [] }
   }
 
   #refuseOutdated(
@@ -271,9 +296,10 @@ export class UpgradeHold {
   }
 
   #noticesOf(upgrade: Upgrade, released: readonly string[]): readonly Notice[] {
-    const { workloads, isPending, result, unheld, record } = upgrade
+    const { workloads, isPending, result, unheld, record, present } = upgrade
+    const isEdited = changedKeys(record.digests, present.digests).length > 0
     const marked = (prefix: string) =>
-      isPending ? workloads.filter(one => this.#has(one, prefix)).map(idOf) : []
+      isPending && isEdited ? workloads.filter(one => this.#has(one, prefix)).map(idOf) : []
     const held = marked(HELD).filter(id => !unheld.includes(id))
     const bypassed = [...new Set([...marked(DIRECT), ...unheld])].filter(id => !held.includes(id))
     const secrets = listText(record.others?.upgrade?.secrets ?? [])
