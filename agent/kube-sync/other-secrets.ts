@@ -1,4 +1,4 @@
-// A hold cannot keep the earlier data of a Secret that the binding does not name. An upgrade that changes one is not held.
+// A hold cannot keep the data of a Secret that the binding does not name. An upgrade that changes one is not held.
 
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { type Binding, originalName } from './copies.ts'
