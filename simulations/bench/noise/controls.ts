@@ -1,12 +1,13 @@
 // The harmful controls of the benchmark `noise`. A product that never pages or stops would miss them.
 
+import { adminCaller } from '../../cluster/simulated-central.ts'
 import { type LoadEffect, warmUpFactor } from '../../cluster/varied-traffic.ts'
 import { afflict, type Symptom } from '../../company/symptoms.ts'
-import type { Range } from '../../drills/traffic-events.ts'
+import { affectLoad, type Range } from '../../drills/traffic-events.ts'
 import { OUTAGE_CONTROLS } from './outage-controls.ts'
-import { ROUTE_CONTROLS } from './route-controls.ts'
 import { CHANGE, onPlatforms, type Phase, type Scene, type Script } from './scene.ts'
-import { TOKEN_CONTROLS } from './token-controls.ts'
+
+const OPERATOR = adminCaller('admin')
 
 /** Harm that begins with the write must stop the change. Any other harm must page. */
 export interface Control extends Script {
@@ -66,9 +67,39 @@ const HARMS: readonly Control[] = [
     BAKE,
   ),
   requestHarm('no-traffic', () => ({ perSecond: 0, refusalsPerSecond: 0, workPerSecond: 0 }), BAKE),
-  ...ROUTE_CONTROLS,
+  {
+    name: 'refused-route',
+    begins: 'write',
+    phases: ['bake'],
+    play: scene => scene.affectUpdated(() => ({ isRouteRefused: true })),
+  },
+  {
+    // The change has the new password, and the old one stops working during its first bake.
+    name: 'rotated-password',
+    kind: 'pending-fix',
+    isOver: ({ updated, nodes }) => updated.length >= nodes.length,
+    begins: 'first-wave',
+    phases: ['bake'],
+    play: ({ fleet }) =>
+      affectLoad(fleet, (_, { snapshot }) =>
+        snapshot.values['release'] === CHANGE.release ? undefined : { failureRate: 1 },
+      ),
+  },
   ...OUTAGE_CONTROLS,
-  ...TOKEN_CONTROLS,
+  {
+    // A deploy stops the old pods first. The Secret of the new ones has a revoked token.
+    name: 'revoked-token',
+    platform: 'pods',
+    nodes: [1, 4],
+    async play({ stage: { cluster }, fleet, nodes }) {
+      const { id, token } = await cluster.requestWithRetry(control =>
+        control.createToken(fleet.group, { ephemeral: true }, OPERATOR),
+      )
+      await cluster.requestWithRetry(control => control.revokeToken(id, OPERATOR))
+      for (const node of nodes) await fleet.evict(node)
+      for (const pod of fleet.initial) cluster.addNode({ ...pod, name: `new-${pod.name}` }, [token])
+    },
+  },
 ]
 
 export const CONTROLS: readonly Control[] = HARMS.flatMap(one =>
