@@ -35,6 +35,8 @@ export interface StagedCopies {
   readonly copies: readonly Copy[]
   /** Those that exist in the cluster. */
   readonly targets: readonly Copy[]
+  /** The IDs of the workloads that must not wait for a canary, each with the reason. */
+  readonly untestable?: readonly (readonly [id: string, why: string])[]
   /** The held Deployments, with the template to test. `isUpgrade`: that template came with the candidate's edit. */
   readonly held?: readonly { readonly deployment: KubeObject; readonly isUpgrade: boolean }[]
 }
@@ -112,6 +114,8 @@ export class Canary {
     const { deployment, isUpgrade } = await this.#deploymentIn(staged)
     if (deployment?.spec?.['replicas'] === 0)
       return { warnings: [`no canary pod ran, because ${this.#deployment} has no replicas`] }
+    const why = new Map(staged.untestable).get(`Deployment/${this.settings.deployment}`)
+    if (why !== undefined) return { warnings: [await reportSkip(this.binding, this.#ports, why)] }
     const problem = this.#problemOf(deployment)
     if (deployment === undefined || problem !== undefined) return this.#refuse(problem ?? '')
     if (outdatedIn(deployment, staged.copies).length === 0)

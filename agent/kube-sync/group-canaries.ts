@@ -74,12 +74,13 @@ export class GroupCanaries {
     const staged = new Map<string, StagedCopies>()
     for (const [{ namespace }, sync] of this.#stagers) {
       if (!this.#canaries.some(({ binding }) => binding.namespace === namespace)) continue
-      const { copies = [], targets = [], held = [] } = staged.get(namespace) ?? {}
+      const { copies = [], targets = [], held = [], untestable = [] } = staged.get(namespace) ?? {}
       const own = await sync.stage(delivery)
       staged.set(namespace, {
         copies: [...copies, ...own.copies],
         targets: [...targets, ...own.targets],
         held: [...held, ...(own.held ?? [])],
+        untestable: [...untestable, ...(own.untestable ?? [])],
       })
     }
     const passes = this.#canaries.map(async canary => {

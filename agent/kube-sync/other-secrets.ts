@@ -1,6 +1,6 @@
 // A hold cannot keep the data of a Secret that the binding does not name. An upgrade that changes one is not held.
 
-import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import { type KubeObject, listText } from '../engines/kubernetes/objects.ts'
 import { type Binding, originalName } from './copies.ts'
 import type { KubeApi } from './kube-api.ts'
 import { NamespaceApi } from './namespace-api.ts'
@@ -94,4 +94,8 @@ export function trackOtherSecrets(
 export function withoutEndedUpgrade(others: OtherSecrets, { record, isPending }: Decision): OtherSecrets {
   const isOpen = record.uncommitted !== undefined || (isPending && others.upgrade?.edition !== record.edition)
   return isOpen ? others : { settled: others.settled }
+}
+
+export function whyNotHeld(others: OtherSecrets | undefined): string {
+  return `an upgrade also changed the Secret ${listText(others?.upgrade?.secrets ?? [])}, and a hold keeps only the binding's secret`
 }

@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
 import { manifest } from '../../simulations/crash/crash-cluster.ts'
 import {
@@ -120,6 +121,22 @@ async function released(
       `${count} Events are ${reason}`,
       async () => (await list('events')).filter(one => Object(one).reason === reason).length >= count,
     )
+  const record = async () =>
+    JSON.parse(
+      (await call('GET', 'serviceaccounts/config-konor-current'))?.metadata.annotations?.[
+        'konorkestra/record'
+      ] ?? '',
+    )
+  const untilSettled = () =>
+    until('kube-sync has recorded both editions', async () => {
+      const { configMap, secrets } = (await record()).others.settled
+      const editionOf = async (path: string) =>
+        `/${(await call('GET', path))?.metadata.annotations?.['konorkestra/edition'] ?? ''}`
+      return (
+        configMap.endsWith(await editionOf('configmaps/config')) &&
+        secrets.join().endsWith(await editionOf('secrets/secrets'))
+      )
+    })
   const key = (await cluster.konor('key', 'create', 'sync', '--team', 'sync')).stdout.trim()
   const file = join(cluster.directory, 'namespace.yaml')
   writeFileSync(file, manifest('Namespace', { path: '/shop' }, { approvals: 0, roles: { editor: ['sync'] } }))
@@ -167,6 +184,8 @@ async function released(
     until,
     untilPods,
     untilEvent,
+    untilSettled,
+    record,
     starts,
     during,
     start,
@@ -315,24 +334,9 @@ withKubernetes('a rejected edit alone holds no later deploy, and a rollback rest
 })
 
 withKubernetes('a Secret that the binding does not name never meets another release', async t => {
-  const bound = await released(t, 'unnamed', { deployment: 'web', for: '2s' }, '10m', null)
-  const { helm, tool, until, untilPods, untilEvent, starts, call, list, cluster } = bound
-  const record = async () =>
-    JSON.parse(
-      (await call('GET', 'serviceaccounts/config-konor-current'))?.metadata.annotations?.[
-        'konorkestra/record'
-      ] ?? '',
-    )
-  const untilSettled = () =>
-    until('kube-sync has recorded both editions', async () => {
-      const { configMap, secrets } = (await record()).others.settled
-      const editionOf = async (path: string) =>
-        `/${(await call('GET', path))?.metadata.annotations?.['konorkestra/edition'] ?? ''}`
-      return (
-        configMap.endsWith(await editionOf('configmaps/config')) &&
-        secrets.join().endsWith(await editionOf('secrets/secrets'))
-      )
-    })
+  const bound = await released(t, 'unnamed', { deployment: 'web', for: '2m' }, '10m', null)
+  const { helm, tool, until, untilPods, untilEvent, untilSettled, record, starts, call, list, cluster } =
+    bound
   await untilSettled()
   // Only the Secret's labels change, so the upgrade is held. A later rotation must not release it.
   t.is(await helm('v2 bad one'), 'succeeded')
@@ -347,7 +351,7 @@ withKubernetes('a Secret that the binding does not name never meets another rele
   t.deepEqual(starts(), ['v2 bad one'])
 
   t.is(await helm('v3 second two'), 'succeeded')
-  await untilEvent('NotHeld')
+  await untilEvent('CanarySkipped')
   t.regex(JSON.stringify(await list('events')), /also changed the Secret secrets/)
   const template = async () => JSON.stringify((await call('GET', 'deployments/web'))?.spec)
   await until(
@@ -374,6 +378,20 @@ withKubernetes('a Secret that the binding does not name never meets another rele
     starts().filter(text => text !== 'v3 second two'),
     ['v1 first one'],
   )
+})
+
+withKubernetes('a bad edit right after an upgrade of another Secret still gets its canary', async t => {
+  const bound = await released(t, 'after', { deployment: 'web', for: '2m' }, '1s', null)
+  const { helm, untilPods, untilEvent, untilSettled, starts } = bound
+  await untilSettled()
+  t.is(await helm('v2 second two'), 'succeeded')
+  await untilPods('v2 second two')
+  await untilEvent('CanarySkipped')
+  await untilSettled()
+  t.is(await helm('v3 bad two'), 'succeeded')
+  await untilEvent('RolledBack')
+  await untilPods('v2 second two')
+  t.deepEqual(starts(), ['v2 second two', 'v3 bad two'])
 })
 
 withKubernetes('a bad upgrade during the bake of a good one leaves the pods on the good one', async t => {
@@ -436,4 +454,45 @@ withKubernetes('a second upgrade during the canary mixes no releases', async t =
   await untilPods('v3 second three more')
   await untilEvent('Committed', 2)
   t.deepEqual(starts(), ['v2 second two', 'v3 second three more'])
+})
+
+withKubernetes('a reinstalled chart still holds an upgrade', async t => {
+  // The policies of other tests would keep the API server's cache alive.
+  const own = await startKubernetes(t, [], ['serviceaccount'])
+  const [maps, deployments] = [
+    '/api/v1/namespaces/shop/configmaps',
+    '/apis/apps/v1/namespaces/shop/deployments',
+  ]
+  await own.call('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } })
+  const map = await own.call<KubeObject>('POST', maps, { metadata: { name: 'config' } })
+  await own.call('POST', deployments, deployment('web'))
+  const untilHeld = async (isExpected: boolean, edition: string) => {
+    const annotations = {
+      'konorkestra/released-b79606fb3a': `${Object(map?.metadata).creationTimestamp}/${edition},,hold`,
+    }
+    await own.call('PATCH', `${deployments}/web?fieldManager=konor-kube-sync`, { metadata: { annotations } })
+    const isHeld = async () =>
+      JSON.stringify(await own.call('PATCH', `${deployments}/web?dryRun=All`, {})).includes(
+        'konorkestra/held-',
+      )
+    await pollUntil(`held is ${isExpected}`, async () => (await isHeld()) === isExpected, {
+      timeoutMs: 30_000,
+    })
+  }
+  const install = () => installPolicy(own, 'shop', [{ configMap: 'config', follow: '/shop' }])
+  await install()
+  await untilHeld(true, 'outdated')
+  await promisify(execFile)('helm', [
+    'uninstall',
+    'konor',
+    '--namespace=shop',
+    '--no-hooks',
+    `--kubeconfig=${own.kubeconfig}`,
+  ])
+  await untilHeld(false, 'outdated')
+  await install()
+  await untilHeld(true, 'outdated')
+  await untilHeld(false, '')
+  await own.call('PATCH', `${maps}/config`, { data: { MODE: 'second' } })
+  await t.notThrowsAsync(untilHeld(true, ''))
 })

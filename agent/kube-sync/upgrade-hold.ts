@@ -11,7 +11,13 @@ import { type FollowState, FollowStore, upgradeInProgress } from './follow-state
 import { HeldDeployment } from './held-deployment.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
 import { type Notice, notify } from './original-events.ts'
-import { editionsOf, type OtherSecrets, trackOtherSecrets, withoutEndedUpgrade } from './other-secrets.ts'
+import {
+  editionsOf,
+  type OtherSecrets,
+  trackOtherSecrets,
+  whyNotHeld,
+  withoutEndedUpgrade,
+} from './other-secrets.ts'
 import { idOf, uses } from './references.ts'
 import {
   changedKeys,
@@ -29,6 +35,8 @@ import { ReleasedSecret } from './released-secret.ts'
 
 /** Helm writes the Secret, the ConfigMap and the workloads in turn, and a pass can fall between them. */
 const QUIET_MS = 2_500
+/** An upgrade that cannot be held waits this long for its revision, which saves a second rolling update. */
+const RELEASE_WAIT_MS = 10_000
 
 /** What the admission parameter stores between two passes. */
 export interface HoldRecord extends ReleaseRecord {
@@ -48,6 +56,8 @@ export interface Upgrade extends Decision, Pick<Observation, 'present' | 'result
   readonly releases: readonly string[]
   /** The IDs of the workloads that get the pending edit at once, because it came with a change of another Secret. */
   readonly unheld: readonly string[]
+  /** The IDs of the workloads that get the revision without a canary, for the same reason. */
+  readonly untestable: readonly string[]
   /** Identifies the templates and the Secret that wait for the edit. Undefined if none does. */
   readonly waiting: string | undefined
   /**
@@ -119,7 +129,8 @@ export class UpgradeHold {
     const hasDeploy = (one: KubeObject): boolean =>
       this.#has(one, HELD) ? held.get(idOf(one))?.hasDeploy === true : this.#has(one, DIRECT)
     const isEdited = stored !== undefined && changedKeys(stored.digests, present.digests).length > 0
-    const { isQuiet, others, unheld } = await this.#readSecrets(whole, present, workloads, held, isEdited)
+    const secrets = await this.#readSecrets(whole, present, workloads, held, isEdited)
+    const { isQuiet, isLate, others, unheld } = secrets
     const values = digestsOf(dataOf(this.#binding, snapshot).plain)
     const isCommitted = snapshot.revision === committedRevision
     const isCandidate = !isCommitted && isMitigation !== true
@@ -128,7 +139,7 @@ export class UpgradeHold {
     if (isCandidate) this.#refuseOutdated(values, state, stored, present)
     const seen = {
       present,
-      deploys: workloads.filter(one => hasDeploy(one) || unheld.includes(idOf(one))).map(idOf),
+      deploys: workloads.filter(one => hasDeploy(one) || unheld.includes(one)).map(idOf),
       result: isEdited ? resultOf(original, state) : ('pending' as const),
     }
     const decision = decide(stored, {
@@ -152,18 +163,13 @@ export class UpgradeHold {
     const { before = present, deploys = [] } = record.uncommitted ?? {}
     const defersEdits = deploys.length > 0 && changedKeys(before.digests, present.digests).length > 0
     // An earlier template must not restart with the edit before the deploy tool has written the new one.
-    const isDue = (one: KubeObject): boolean =>
-      this.#has(one, HELD) || this.#has(one, DIRECT) || !this.#canHold(one)
+    const due = unheld.filter(one => this.#has(one, HELD) || this.#isBypassed(one))
     return {
       ...decision,
       ...seen,
       record: { ...record, others: withoutEndedUpgrade(others, decision) },
-      unheld: isPending
-        ? workloads
-            .filter(isDue)
-            .map(idOf)
-            .filter(one => unheld.includes(one))
-        : [],
+      unheld: isPending ? due.filter(one => isLate || this.#isBypassed(one)).map(idOf) : [],
+      untestable: isEdited && !isPending ? due.map(idOf) : [],
       waiting,
       defersEdits,
       original,
@@ -180,7 +186,7 @@ export class UpgradeHold {
     workloads: readonly KubeObject[],
     held: ReadonlyMap<string, HeldDeployment>,
     isEdited: boolean,
-  ): Promise<{ isQuiet: boolean; others: OtherSecrets; unheld: readonly string[] }> {
+  ): Promise<{ isQuiet: boolean; isLate: boolean; others: OtherSecrets; unheld: readonly KubeObject[] }> {
     const { api, clock } = this.#ports
     const users = workloads
       .map(one => held.get(idOf(one))?.serving ?? one)
@@ -192,14 +198,21 @@ export class UpgradeHold {
     }
     const id = JSON.stringify([present.secret?.id, editions])
     if (this.#lastChange?.id !== id) this.#lastChange = { id, atMs: clock.monotonicMs() }
-    const isQuiet = clock.monotonicMs() - this.#lastChange.atMs >= QUIET_MS
+    const quietMs = clock.monotonicMs() - this.#lastChange.atMs
+    const isQuiet = quietMs >= QUIET_MS
     const others = trackOtherSecrets(stored?.others, editions, users, {
       isEdited: isEdited && this.#hasWatched,
       isQuiet,
     })
-    this.#hasWatched ||= isQuiet
+    this.#hasWatched ||= isDeepStrictEqual(others.settled, editions)
     const { upgrade } = others
-    return { isQuiet, others, unheld: upgrade?.edition === present.edition ? upgrade.workloads : [] }
+    // Pods that read the originals get every later edit too, so holding those would protect nothing.
+    const unheld = workloads.filter(
+      one =>
+        upgrade?.workloads.includes(idOf(one)) === true &&
+        (upgrade.edition === present.edition || this.#has(one, DIRECT)),
+    )
+    return { isQuiet, isLate: quietMs >= RELEASE_WAIT_MS, others, unheld }
   }
 
   #refuseOutdated(
@@ -302,11 +315,7 @@ export class UpgradeHold {
       isPending && isEdited ? workloads.filter(one => this.#has(one, prefix)).map(idOf) : []
     const held = marked(HELD).filter(id => !unheld.includes(id))
     const bypassed = [...new Set([...marked(DIRECT), ...unheld])].filter(id => !held.includes(id))
-    const secrets = listText(record.others?.upgrade?.secrets ?? [])
-    const cause =
-      unheld.length === 0
-        ? ''
-        : `. The upgrade also changed the Secret ${secrets}. A hold keeps only the Secret that the binding names`
+    const cause = unheld.length === 0 ? '' : `: ${whyNotHeld(record.others)}`
     const { namespace } = this.#binding
     const resume = `To release it untested, run kubectl --namespace ${namespace} annotate --overwrite ${held.join(' ')} konorkestra/release=$(date +%s)`
     const hasFailed = result === 'failed' || result === 'replaced'
@@ -331,6 +340,10 @@ export class UpgradeHold {
   /** Any other update would stop pods before admission could refuse it. */
   #canHold({ spec }: KubeObject): boolean {
     return Object(spec?.['strategy']).type === 'RollingUpdate' && this.#binding.canary !== undefined
+  }
+
+  #isBypassed(workload: KubeObject): boolean {
+    return this.#has(workload, DIRECT) || !this.#canHold(workload)
   }
 
   #has(workload: KubeObject, prefix: string): boolean {

@@ -332,6 +332,35 @@ spec:
     namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ quote .namespace }} } }
 {{- end }}
 {{- end }}
+{{- $policy := printf "%s.cache" $name }}
+---
+# Changes nothing. After the last policy with such parameters is deleted, Kubernetes 1.34 stops updating its cache of
+# them until it restarts. A reinstalled hold would then miss every edit.
+apiVersion: {{ $apiVersion }}
+kind: MutatingAdmissionPolicy
+metadata:
+  name: {{ $policy }}
+  labels: {{- $labels | nindent 4 }}
+  annotations: { helm.sh/resource-policy: keep }
+spec:
+  paramKind: { apiVersion: v1, kind: ConfigMap }
+  failurePolicy: Ignore
+  reinvocationPolicy: Never
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [serviceaccounts], resourceNames: [konor-none] }
+  mutations:
+    - { patchType: JSONPatch, jsonPatch: { expression: "true ? [] : [JSONPatch{}]" } }
+---
+apiVersion: {{ $apiVersion }}
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: {{ $policy }}
+  labels: {{- $labels | nindent 4 }}
+  annotations: { helm.sh/resource-policy: keep }
+spec:
+  policyName: {{ $policy }}
+  paramRef: { name: konor-none, parameterNotFoundAction: Allow }
 {{- range .Values.sync.bindings }}
 {{- if .follow }}
 {{- include "konor.holdPolicies" (dict "binding" . "apiVersion" $apiVersion "name" $name "labels" $labels) }}
