@@ -41,7 +41,7 @@ export const applyHooks: ApplyHooks = {
       options.order,
       caller.message,
     )
-    refuseTakenPaths(preparation.view, { caller, options }, orders)
+    refuseTakenPaths(preparation.view, options, orders)
     refuseDenied(preparation, orders, documents)
     refuseUnsuitablePolicies(preparation.view, documents)
     if (!OUTPUT_ACTIONS.has(action) && action !== SEAL_ACTION)

@@ -1,7 +1,7 @@
 // A deployment's outputs become the entries of the ConfigSet at its path, so every group that layers it gets them.
 
 import type { DeploymentSpec } from '../../../actors/deployment/context.ts'
-import { configSetAddress, hasKind, type Address } from '../../../actors/domain/address.ts'
+import { configSetAddress } from '../../../actors/domain/address.ts'
 import { deploymentStateAddress, groupAddress } from '../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { readerOf } from '../../core/governance/reader.ts'
@@ -48,13 +48,13 @@ export function withLayeringWarnings(
   return warnings.length === 0 ? diff : { ...diff, warnings: [...(diff.warnings ?? []), ...warnings] }
 }
 
-/** Refuses a new deployment whose outputs would mix with existing entries. A Git source is exempt. */
+/** Refuses a new deployment whose outputs would mix with existing entries. */
 export function refuseTakenPaths(
   view: StateView,
-  { caller, options }: Pick<JobRequest, 'caller' | 'options'>,
+  { force }: JobRequest['options'],
   orders: readonly PlacedOrder[],
 ): void {
-  if (options.force === true || hasKind(caller.principal as Address, 'source')) return
+  if (force === true) return
   for (const { path } of orders) {
     const head = contextAt(view, configSetAddress(path))?.head
     if (head === undefined || head.deleted || head.keys === 0) continue
