@@ -1,7 +1,10 @@
+import type { Locator } from 'playwright-core'
 import { flagEntry, splitEntry } from '../../runtime/core/manifest/flags/flag.test.kit.ts'
 import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
+import { manifests } from '../kit/central.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { InspectorUser, openBrowser } from './browse.ts'
+import { runScenarios, type Scenario } from './run-scenarios.test.kit.ts'
 
 const testInBrowser = testWith('chromium')
 
@@ -55,3 +58,35 @@ testInBrowser('the controls of a flag prepare a change, and leave its rules inta
   await person.waitForText('on 75%, off 25%')
   t.deepEqual(person.pageErrors, [])
 })
+
+const turnsOffLateFlags: Scenario = async (t, { ben, person, page }) => {
+  const on = flagEntry({ defaultVariant: 'on' })
+  const plain = Object.fromEntries(Array.from({ length: 1_000 }, (_, at) => [`k${at}`, at]))
+  const documents = manifests(
+    `ConfigSet /large ${JSON.stringify({ entries: { ...plain, search: on, wrap: on } })}`,
+    'Group large { sets: [/large], policy: eventual }',
+  )
+  await ben('POST', 'apply', documents, { prefer: 'wait=30' })
+  const dialog = page.getByRole('dialog')
+  const turnOff = async (row: Locator, name: string): Promise<void> => {
+    await row.filter({ hasText: name }).getByRole('button', { name: 'Turn off now' }).click()
+    await dialog.getByLabel('Reason').fill('incident')
+    await dialog.getByText('Loading…').waitFor({ state: 'detached' })
+    t.notRegex(await dialog.innerText(), /has no variant/)
+    await dialog.getByRole('button', { name: /^Turn off/, disabled: false }).click()
+    await page.locator('.heading').getByText('succeeded').waitFor()
+  }
+  const running = async () => (await ben('GET', 'groups/large/effective')).body.entries
+
+  await person.goTo('/flags')
+  await turnOff(page.getByRole('row'), 'wrap')
+  t.deepEqual(await running(), { ...plain, search: on, wrap: flagEntry() })
+  await person.goTo('/config/large')
+  await page.getByLabel('Find a key').fill('search')
+  await turnOff(page.locator('.entries > li'), 'search')
+  t.deepEqual(await running(), { ...plain, search: flagEntry(), wrap: flagEntry() })
+}
+
+testInBrowser('the kill switch reaches a flag after the first 1,000 keys', (t, chromium) =>
+  runScenarios(t, chromium, [turnsOffLateFlags]),
+)

@@ -159,13 +159,19 @@ const showsUndoneBake: Step = async (t, { cluster, person, page, request }) => {
   t.regex(changes, /db\.exmaple\.com.*db\.example\.com/s)
 }
 
-const showsStoppedProcess: Step = async (_, { cluster, person, page }) => {
+const showsStoppedProcess: Step = async (t, { cluster, person, page }) => {
   const { member } = cluster.addReader('n2', 'worker', ['shop'])
   await person.goTo('/nodes/n2')
   const row = page.getByRole('region', { name: 'Processes' }).getByRole('row').filter({ hasText: 'worker' })
   await row.getByText('running', { exact: true }).waitFor()
+  const table = await person.context.newPage()
+  await table.goto(`${person.url}/nodes`)
+  const listed = table.getByRole('row').filter({ hasText: 'n2' })
+  t.notRegex(await listed.innerText(), /not running/)
   await member.kill()
-  await row.getByText('not running').waitFor()
+  await t.notThrowsAsync(listed.getByText('process not running').waitFor(), 'the table is live')
+  await table.close()
+  await t.notThrowsAsync(row.getByText('not running').waitFor(), "the node's page is live")
   await page.locator('.heading').getByText('process not running').waitFor()
 }
 

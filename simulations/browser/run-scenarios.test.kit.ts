@@ -4,6 +4,8 @@ import { type ApiCall, startTestCentral } from '../kit/central.test.kit.ts'
 import { openBrowser, InspectorUser } from './browse.ts'
 
 interface Admin {
+  /** Calls the API as the user of the browser. */
+  readonly ana: ApiCall
   readonly ben: ApiCall
   readonly person: InspectorUser
   readonly page: Page
@@ -20,11 +22,11 @@ export async function runScenarios(
 ): Promise<void> {
   t.timeout(4 * 60_000)
   const browser = await openBrowser(t, chromium)
-  const { root: ben, url } = await startTestCentral(t)
+  const { root: ben, url, withKey } = await startTestCentral(t)
   const { body } = await ben('POST', 'keys', { name: 'ana' })
   const person = await InspectorUser.signIn(browser, { control: { url, apiKey: () => body.key } })
   for (const scenario of scenarios) {
-    await scenario(t, { ben, person, page: person.page })
+    await scenario(t, { ana: withKey(body.key), ben, person, page: person.page })
     await person.page.unrouteAll({ behavior: 'ignoreErrors' })
     t.deepEqual(person.pageErrors, [], scenario.name)
   }

@@ -103,7 +103,7 @@ const keepsSecretsOutOfAManifest: Scenario = async (t, { ben, person, page }) =>
   await field(page, 'Path').fill('/pay/web')
   await field(page, 'Key 1').fill('supplier')
   await field(page, 'Value 1').fill('okapi')
-  await page.locator('textarea.covered').waitFor()
+  await t.notThrowsAsync(page.locator('textarea.covered').waitFor(), 'the Schema masks the field')
   await button(page, 'Add a key').click()
   await field(page, 'Key 2').fill('bank')
   await field(page, 'Value 2').fill('4711')
@@ -130,11 +130,12 @@ const readsASchemaOfAnotherTeam: Scenario = async (t, { ben, person, page }) => 
   await person.goTo('/config/web')
   await button(page, 'Edit pool').click()
   await field(page, 'Value of pool').fill('77')
-  await page.locator('textarea.covered').waitFor({ state: 'detached' })
+  const masked = page.locator('textarea.covered')
+  await t.notThrowsAsync(masked.waitFor({ state: 'detached' }), 'a number is not masked')
   await addKey(page, 'supplier', 'okapi')
   await field(page, 'Seal supplier').and(page.locator(':checked')).waitFor()
   const dialog = await person.clickAndConfirm('Apply')
-  t.regex(dialog, /77/)
+  t.regex(dialog, /pool\s+5\s+77/)
   t.notRegex(dialog, /okapi/)
 }
 
@@ -142,13 +143,13 @@ const reachesEveryKey: Scenario = async (t, { ben, person, page }) => {
   const set = Object.fromEntries(Array.from({ length: 1_100 }, (_, at) => [`k${1_000 + at}`, `old-${at}`]))
   await ben('PATCH', 'config/large/', { set }, WAIT)
   await person.goTo('/config/large')
-  await field(page, 'Find a key').fill('k2099')
-  await person.waitForText('old-1099')
   await field(page, 'New key').fill('k2050')
   await button(page, 'Add').click()
-  await person.waitForText('k2050 already exists')
   await field(page, 'Value of k2050').fill('fresh')
   t.regex(await page.locator('.review .changes').first().innerText(), /old-1050[^]*fresh/)
+  t.regex(await mainText(page), /Showing 1001 of 1100 keys[^]*k2050 already exists/)
+  await field(page, 'Find a key').fill('k2099')
+  await person.waitForText('old-1099')
   await isAccessible(t, person, 'large')
   await button(page, 'Discard changes').click()
 }
@@ -273,14 +274,31 @@ const keepsDecisions: Scenario = async (t, { ben, person, page }) => {
   await isAccessible(t, person, 'closed-request')
 }
 
-const auditsRequestsByPath: Scenario = async (t, { ben, person, page }) => {
+const editsADraft: Scenario = async (t, { ana, ben, person, page }) => {
+  await declareShop(ben, '/draft')
+  const body = { changes: [{ path: '/draft', set: { limit: 7 } }] }
+  const { id, state } = (await ana('POST', 'requests', body)).body
+  t.is(state, 'draft')
+  await person.goTo(`/requests/${id}`)
+  t.is(await button(page, 'Edit').count(), 1, 'a draft can be edited')
+  await person.clickAndConfirm('Edit')
+  await field(page, 'Value of limit').fill('8')
+  await person.clickAndConfirm('Update')
+  await page.waitForURL(`**/requests/${id}`)
+  t.like(await requestsAt(ben, '/draft'), [{ id, changes: [{ set: { limit: 8 } }] }])
+}
+
+const auditsRequestsByPath: Scenario = async (t, { ana, ben, person, page }) => {
   await declareShop(ben, '/audited')
   const changes = [{ path: '/audited', set: { limit: 37 } }]
-  const { id } = (await ben('POST', 'requests', { title: 'More', changes, submit: true })).body
+  const { id, review } = (await ben('POST', 'requests', { title: 'More', changes, submit: true })).body
+  await ana('POST', `requests/${id}/approve`, { review })
   for (const step of ['reject', 'withdraw']) await ben('POST', `requests/${id}/${step}`)
   await person.goTo('/audit?resource=/audited')
-  for (const step of ['create', 'reject'])
-    t.regex(await page.getByRole('row', { name: `request.${step}` }).innerText(), /More.*\/audited/s)
+  for (const step of ['create', 'approve', 'reject']) {
+    const rows = await page.getByRole('row', { name: `request.${step}` }).allInnerTexts()
+    t.regex(rows.join(), /More.*\/audited/s, step)
+  }
   t.is(await page.locator('main a[href^="/actors/"]').count(), 0)
   await isAccessible(t, person, 'audit')
   await page.getByRole('link', { name: 'More' }).first().click()
@@ -300,6 +318,7 @@ testInBrowser('an edit is sealed, stored and requested as the user saw it', (t, 
     requestsOnce,
     mergesAColleaguesLines,
     keepsDecisions,
+    editsADraft,
     auditsRequestsByPath,
   ]),
 )
