@@ -22,7 +22,7 @@ import { proposalFor } from './pipeline-requests.ts'
 import { undoWarnings } from './undo-warnings.ts'
 import { previewWaves } from '../../../core/leader/prepare/delivery/preview-waves.ts'
 import { withProtection } from '../protection/preview-protection.ts'
-import { replacedJobWarnings, stoppedJobs, stoppedJobWarnings } from './stopped-jobs.ts'
+import { replacedJobWarnings, stoppedJobs, stoppedJobWarnings, supersededJobs } from './stopped-jobs.ts'
 
 /** Parses manifests and runs the checks that an apply by this caller runs before preparation. */
 export type CheckSources = (
@@ -154,10 +154,11 @@ export async function previewJob<Made extends PreparedApply>(
 ): Promise<DiffView> {
   const made = await dryRunJob(context, submission, preparation => {
     const prepared = prepare(preparation)
-    return {
-      ...prepared,
-      diff: prepared.from && jobDiffOf(preparation, prepared.from, stoppedJobs(preparation.view, prepared)),
-    }
+    const stopped = [
+      ...stoppedJobs(preparation.view, prepared),
+      ...supersededJobs(preparation.view, prepared),
+    ]
+    return { ...prepared, diff: prepared.from && jobDiffOf(preparation, prepared.from, stopped) }
   })
   if (made.diff === undefined) throw viewDenied('some of the affected resources')
   const warnings = [
@@ -168,9 +169,9 @@ export async function previewJob<Made extends PreparedApply>(
     ...layerWarnings(made.from, context.leader, submission.caller.principal),
   ]
   const diff = { ...made.diff, ...(warnings.length > 0 && { warnings }) }
-  // No policy judges an undo, so its findings would only distract.
-  const isUndo = submission.undoes !== undefined
-  return withPlainSecrets(isUndo ? diff : assessed(context, submission.caller.principal, diff, made))
+  // An undo and an urgent change skip the policy's checks, so its findings would only distract.
+  const isImmediate = submission.undoes !== undefined || submission.options.urgent === true
+  return withPlainSecrets(isImmediate ? diff : assessed(context, submission.caller.principal, diff, made))
 }
 
 /** The fold denies every input from a read-only key, so this checks read access instead. */
@@ -235,7 +236,7 @@ async function withWarnings(
   const warnings = [
     ...(made.needsRequest && made.obstacle === undefined
       ? [NEEDS_REQUEST, ...continuingJobWarnings(view, declarationOf(made.input).job)]
-      : replacedJobWarnings(view, principal, made)),
+      : [...stoppedJobWarnings(view, principal, made), ...replacedJobWarnings(view, principal, made)]),
     ...(await undoWarnings(view, principal, made)(context.leader)),
     ...(preview.diff.warnings ?? []),
     ...(await existingValueWarnings(context, caller, from, rulesChanged(view, documents))),

@@ -29,6 +29,18 @@ test('the preview of a manifest names the job that it replaces', async t => {
   t.regex(String(diff.warnings), new RegExp(`replaces job ${first}`))
 })
 
+test('the preview of a superseding manifest names the jobs that it stops', async t => {
+  const pipeline = await Pipeline.start(t)
+  const first = await pipeline.set('/base', { pool: 666 })
+  const text = ENVIRONMENTS.replace('pool: 1', 'pool: 12')
+  const warnings = async (supersede: boolean) =>
+    String((await pipeline.writes.dryRun([{ file: 'fix.yaml', text }], { supersede }, ADMIN)).diff.warnings)
+  t.regex(await warnings(true), new RegExp(`supersedes job ${first}`))
+  t.notRegex(await warnings(false), /supersedes/)
+  await pipeline.accept('dev', 'staging')
+  t.regex(await warnings(true), new RegExp(`supersedes job ${first}`), 'during a soak')
+})
+
 test('replaced jobs fail or are cancelled with the last job', async t => {
   const pipeline = await Pipeline.start(t)
   const write = async (...values: number[]) => {
