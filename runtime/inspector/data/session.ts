@@ -174,5 +174,5 @@ export async function signOut(): Promise<void> {
 /** Returns why the user may not change the resource at an address, or undefined if no reason is known. */
 export function usePermissionBlocker(address: string | undefined): string | undefined {
   const path = address && `/whoami?about=${encodeURIComponent(address)}`
-  return useResource<WhoView>(path, { hasOwnPointInTime: true }).data?.unless
+  return useResource<WhoView>(path, { spansAllHistory: true }).data?.unless
 }

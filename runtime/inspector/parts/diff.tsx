@@ -120,6 +120,11 @@ function Changed({ change, isHidden, summarizesFlags, isBrief }: ChangedProps) {
       { key, before, after, ...shown, ...(resealed === undefined ? {} : { resealed }) },
       bounds,
     )
+    // An edit that only seals a plain value has no difference to show.
+    if (isHidden && resealed === false && found.parts.length === 0) {
+      const sealed: DiffPart = { path: key, op: 'changed', note: 'sealed, value unchanged' }
+      return { parts: [sealed], unshown: 0, whole: undefined }
+    }
     const tree = isShown ? treeLines({ key, before, after }, found, bounds) : undefined
     if (tree === undefined)
       return { ...found, whole: isShown && typeof after === 'string' ? after : undefined }

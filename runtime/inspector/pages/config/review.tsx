@@ -75,6 +75,7 @@ export function Review({ start, edits, editing, isSecret: isKnownSecret, approva
   )
   const willSeal = sealPredicate(start, edits, effect, likely, isKnownSecret)
   const isSecret: IsSecret = key => isKnownSecret(key) || willSeal(key)
+  useSealedMarks(set.path, edits, effect, editing.edit)
   // A secret would appear in the shell history and the process list.
   const hasSecret = Object.entries(written).some(
     ([key, value]) => isSecret(key) || isLikelySecret(key, value) || edits[key]?.seal !== undefined,
@@ -135,6 +136,20 @@ function sealPredicate(
     likely.includes(key) && !set.items.some(one => one.key === key)
   return key =>
     edits[key]?.seal ?? (stored?.has(key) ? isSealed(stored.get(key)) : isSecret(key) || isNewSecret(key))
+}
+
+/** Marks the edits that only central recognizes as secrets, which keeps them out of browser storage. */
+function useSealedMarks(path: string, edits: Edits, effect: EditEffectResult, edit: Editing['edit']): void {
+  useLayoutEffect(() => {
+    if (effect === undefined || effect instanceof Problem) return
+    const stored = storedValues(effect, path)
+    // Each mark renders the review again, which marks the next edit.
+    const [key, text] =
+      Object.entries(edits).find(
+        ([name, one]) => one && !one.wasSealed && one.seal !== true && isSealed(stored.get(name)),
+      ) ?? []
+    if (key !== undefined && text) edit(key, { ...text, wasSealed: true })
+  })
 }
 
 function whyNotApplicable(approvals: number, { request }: Submission): string | undefined {

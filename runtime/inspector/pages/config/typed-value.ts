@@ -9,6 +9,8 @@ export interface TypedText {
   readonly text: string
   /** The user's choice. Without one, central seals what looks like a new secret. */
   readonly seal?: boolean
+  /** Whether a preview has sealed the text, as it does for a copy of a secret. It lasts until the edit ends. */
+  readonly wasSealed?: boolean
   /** Whether `auto` keeps the text as it is. `inContextOf` sets it. */
   readonly isVerbatim?: boolean
 }
@@ -36,8 +38,8 @@ export function inContextOf<Text extends TypedText>(name: string, typed: Text, i
 }
 
 /** Whether the value looks like a secret or will, so that it is hidden from the first character. */
-export function isTypedSecret(name: string, { type, text, seal }: TypedText): boolean {
-  if (seal === true) return true
+export function isTypedSecret(name: string, { type, text, seal, wasSealed }: TypedText): boolean {
+  if (seal === true || wasSealed === true) return true
   const read = parseTypedText({ type, text })
   if ((type === 'JSON' || type === 'auto') && 'value' in read && isLikelySecret(name, read.value)) return true
   return (

@@ -82,6 +82,14 @@ export function useEdits({ set: { path, items }, from, isLoaded }: BaseVersion, 
     }
     keep(Object.keys(next.edits).length === 0 ? undefined : draft, withoutSecrets(draft, isSecret))
   }
+  const setDiscarded = (draft: Draft): void =>
+    keepDiscarded(Object.keys(draft.edits).length === 0 ? undefined : draft, withoutSecrets(draft, isSecret))
+  // A Schema or another user may seal a key after it was typed.
+  const secrets = JSON.stringify(Object.keys({ ...edits, ...discarded.edits }).filter(isSecret))
+  useLayoutEffect(() => {
+    if (Object.keys(edits).length > 0) set(current)
+    if (Object.keys(discarded.edits).length > 0) setDiscarded(discarded)
+  }, [secrets])
   // The entries shown before the user chose another base version.
   const shown = useRef({ from, items })
   useLayoutEffect(() => {
@@ -92,8 +100,6 @@ export function useEdits({ set: { path, items }, from, isLoaded }: BaseVersion, 
     set({ edits, begun: rebasedBaseline(baseline, before, items) })
   }, [from, items, isLoaded])
   const currentValueOf = (key: string): unknown => items.find(one => one.key === key)?.value
-  const setDiscarded = (draft: Draft): void =>
-    keepDiscarded(Object.keys(draft.edits).length === 0 ? undefined : draft, withoutSecrets(draft, isSecret))
   // A field that was only opened must not replace a discarded edit.
   const isTouched = (key: string): boolean =>
     edits[key]?.seal !== undefined || edits[key]?.text !== initialText(baseline[key]).text

@@ -1,3 +1,4 @@
+import { useLayoutEffect } from 'preact/hooks'
 import { secretKeys } from '../../../core/manifest/detect-secrets.ts'
 import type { Page } from '../../../core/contract/views.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
@@ -34,7 +35,8 @@ const EMPTY_ROW: Row = { key: '', type: 'auto', text: '' }
 const ROWS_MAX = 12
 
 export function NewSet() {
-  const [draft = { path: '', rows: [EMPTY_ROW] }, keep] = useStoredDraft<Draft>('new/config')
+  const [kept, keep] = useStoredDraft<Draft>('new/config')
+  const draft = kept ?? { path: '', rows: [EMPTY_ROW] }
   // The path may not be typed yet, so any schema might seal any value.
   const maySeal = useResource<Page<unknown>>('/schemas?limit=1').data?.items.length !== 0
   const change = (part: Partial<Draft>): void => {
@@ -44,6 +46,8 @@ export function NewSet() {
     )
     keep(next, { ...next, rows })
   }
+  // The first Schema may appear after a value was typed.
+  useLayoutEffect(() => kept && change({}), [maySeal])
   const path = draft.path.trim()
   const { schema, isKnown } = useSchemaOfNewSet(path)
   const isRequired = ({ key }: Row): boolean => schema !== undefined && isSealedBy(schema, key.trim())

@@ -6,7 +6,7 @@ import { navigate } from '../../app/route.ts'
 import { getJson, Problem, send } from '../../data/api.ts'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Field, Form, SecretText } from '../../parts/form.tsx'
-import { plural } from '../../parts/format-text.ts'
+import { namesText, plural } from '../../parts/format-text.ts'
 import { newIdempotencyKey, sendRequest } from '../requests/send-request.ts'
 import { sealedDocument, withStoredSeals } from './sealed-document.ts'
 import { fieldChanges, redactedDocument, type Declared } from './documents.ts'
@@ -42,6 +42,7 @@ interface ResourceFormProps {
 /** Central's dry-run result for a document. */
 interface Reviewed {
   readonly of: string
+  readonly sealed: readonly string[]
   readonly document: Declared
   readonly diff: DiffView
   readonly needsRequest: boolean
@@ -78,10 +79,13 @@ export function ResourceForm({
 /** Returns a form with the button Review, and the review that follows. Only a reviewed document can be applied. */
 export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
   const { document, yaml, base, denied } = props
+  const sealed = props.sealed ?? []
   // An empty `sealed` becomes undefined when the form learns that no Schema applies. The review stays valid.
-  const of = JSON.stringify([document, yaml, base?.specDigest, props.sealed ?? []])
+  const of = JSON.stringify([document, yaml, base?.specDigest, sealed])
   const [last, setReviewed] = useState<Reviewed>()
   const reviewed = last?.of === of ? last : undefined
+  // A Schema may arrive after the review, which then disappears without any input.
+  const newlySealed = sealed.filter(key => last?.sealed.includes(key) === false)
   const isSame = base !== undefined && fieldChanges(base.document, document).length === 0
   const missingInput = props.missingInput ?? (isSame ? 'nothing has changed' : undefined)
   const discard = base === undefined || isSame || yaml !== undefined ? undefined : props.done
@@ -90,14 +94,14 @@ export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
     const sent = { ...props, document: await sealedDocument(document, props.sealed) }
     try {
       const { diff } = await sendApply<{ readonly diff: DiffView }>(sent, { dryRun: 'true' })
-      setReviewed({ of, document: sent.document, diff, needsRequest: false })
+      setReviewed({ of, sealed, document: sent.document, diff, needsRequest: false })
     } catch (thrown) {
       if (!(thrown instanceof Problem) || !thrown.needsRequest) throw thrown
       const body = { documents: yaml ?? [sent.document] }
       const { diff } = await send<{ readonly diff: DiffView }>('POST', '/requests/preview?keepEdits=false', {
         body,
       })
-      setReviewed({ of, document: sent.document, diff, needsRequest: true })
+      setReviewed({ of, sealed, document: sent.document, diff, needsRequest: true })
     }
   }
   return {
@@ -112,7 +116,17 @@ export function useReview(props: ResourceFormProps, fields: ComponentChildren) {
         {fields}
       </Form>
     ),
-    review: reviewed !== undefined && <Review {...props} missingInput={missingInput} {...reviewed} />,
+    review:
+      reviewed !== undefined ? (
+        <Review {...props} missingInput={missingInput} {...reviewed} />
+      ) : (
+        newlySealed.length > 0 && (
+          <p class="note warn" role="status">
+            The review is out of date, because {namesText(newlySealed)} will now be sealed. Select Review
+            again.
+          </p>
+        )
+      ),
   }
 }
 
