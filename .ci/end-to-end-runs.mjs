@@ -98,6 +98,7 @@ const TESTS = [
     'daily-history',
     'protection',
     'intended-failures',
+    'compose-app',
   ].map(page => ['browser', `simulations/browser/${page}`]),
   ['login', 'runtime/cli/login/login'],
   ['gossip', 'simulations/end-to-end/agents-gossip'],

@@ -49,7 +49,9 @@ export function avaCommand(file, flags) {
 /** Returns the scripts that provide the Docker engine and the images that a file needs. */
 export function wrappersOf(file) {
   if (file.includes('-containers.long.')) return ['.ci/with-images', '.ci/with-docker']
-  return /^runtime\/konta\/.*\.long\./.test(file) ? ['.ci/with-docker'] : []
+  return /^(?:runtime\/konta\/.*|simulations\/browser\/compose-app)\.long\./.test(file)
+    ? ['.ci/with-docker']
+    : []
 }
 
 /**

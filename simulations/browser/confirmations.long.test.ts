@@ -1,4 +1,3 @@
-import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import type { AppView } from '../../runtime/core/contract/fleet-views.ts'
 import type { EffectiveView, GroupView, JobView } from '../../runtime/core/contract/views.ts'
@@ -8,15 +7,11 @@ import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { InspectorUser, openBrowser } from './browse.ts'
 import { startFleet } from './fleet.ts'
+import { inspect } from './inspect.test.kit.ts'
 
 const testInBrowser = testWith('chromium')
 
 const [ON, OFF] = [flagEntry({ defaultVariant: 'on' }), flagEntry()]
-const VIEWS = [
-  ['dark', 1440, 'dark'],
-  ['phone', 390, 'light'],
-  ['light', 1440, 'light'],
-] as const
 /** A real application needs Docker, so the browser gets this one in place of central's response. */
 const FIRST_RELEASE = {
   node: 'r1',
@@ -30,18 +25,6 @@ const FIRST_RELEASE = {
   lastSeenAt: '2026-01-01T00:00:00.000Z',
   noRollback: true,
 } satisfies AppView
-
-/** Checks the page with axe. `KONOR_SCREENSHOTS=DIR` saves it in both themes and at phone width. */
-async function inspect(t: ExecutionContext, person: InspectorUser, name: string): Promise<void> {
-  t.deepEqual(await person.accessibilityViolations(), [], name)
-  const directory = process.env['KONOR_SCREENSHOTS']
-  if (directory === undefined) return
-  for (const [view, width, colorScheme] of VIEWS) {
-    await person.page.emulateMedia({ colorScheme })
-    await person.page.setViewportSize({ width, height: 900 })
-    await person.page.screenshot({ path: join(directory, `${name}-${view}.png`) })
-  }
-}
 
 function controlsOf({ page }: InspectorUser) {
   const dialog = page.getByRole('dialog')
@@ -146,6 +129,7 @@ testInBrowser(
     await person.goTo('/flags')
     const again = await open('Turn off now', row('pay'))
     t.notRegex(again, /Base version/)
+    t.notRegex(again, /Protection/)
     t.notRegex(again, /repeats an undone change/)
     await inspect(t, person, 'turn-off')
     await turnOff()

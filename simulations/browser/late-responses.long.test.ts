@@ -3,6 +3,7 @@
 import type { Page } from 'playwright-core'
 import { manifests } from '../kit/central.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
+import { inspect } from './inspect.test.kit.ts'
 import { type Scenario, runScenarios } from './run-scenarios.test.kit.ts'
 
 const testInBrowser = testWith('chromium')
@@ -59,6 +60,74 @@ const parsesOptionsAtOnce: Scenario = async (t, { person, page }) => {
   t.notRegex(await page.getByRole('main').innerText(), /Cannot continue/)
 }
 
+const WAIT = { prefer: 'wait=30' }
+
+const sealing = (path: string): string =>
+  manifests(
+    `Schema ${path} { schema: { properties: { supplier: { x-confman-encrypted: true } } } }`,
+    `Namespace ${path} { schema: ${path}, approvals: 0, roles: { admin: [everyone] } }`,
+  )
+
+const storesNoLateSecret: Scenario = async (t, { ben, person, page }) => {
+  const set = { db: 'zq81Kd93xLm2Pw', copy: 'a', supplier: 'b', plain: 'c' }
+  await ben('PATCH', 'config/late/web/', { set, seal: ['db'] }, WAIT)
+  page.once('dialog', prompt => void prompt.accept())
+  await person.goTo('/config/late/web')
+  const type = async (key: string, text: string): Promise<void> => {
+    await button(page, `Edit ${key}`).click()
+    await page.getByLabel(`Value of ${key}`, { exact: true }).fill(text)
+  }
+  const isSealed = (key: string) => page.getByLabel(`Seal ${key}`).and(page.locator(':checked')).waitFor()
+  await type('plain', 'zebra')
+  await type('supplier', 'okapi')
+  await type('copy', 'with zq81Kd93xLm2Pw')
+  await isSealed('copy')
+  await ben('POST', 'apply', sealing('/late'), WAIT)
+  await button(page, 'Show the new value of supplier').waitFor()
+  await page.goto(`${person.url}/api/v1/session`)
+  const stored = await page.evaluate<string>('JSON.stringify({ ...sessionStorage })')
+  t.regex(stored, /zebra/)
+  t.notRegex(stored, /zq81/)
+  t.notRegex(stored, /okapi/)
+  await page.evaluate('sessionStorage.clear()')
+}
+
+const explainsAWithdrawnReview: Scenario = async (t, { ben, person, page }) => {
+  await ben('POST', 'apply', sealing('/pay'), WAIT)
+  const release = await holdRequests(page, '**/api/v1/schemas/pay')
+  await person.goTo('/begin/config')
+  await page.getByLabel('Path').fill('/pay/web')
+  await page.getByLabel('Key 1', { exact: true }).fill('supplier')
+  await page.getByLabel('Value 1', { exact: true }).fill('okapi')
+  await button(page, 'Review').click()
+  await button(page, 'Apply').waitFor()
+  release()
+  await button(page, 'Apply').waitFor({ state: 'detached' })
+  t.regex(await page.getByRole('main').innerText(), /out of date, because supplier will now be sealed/)
+  await inspect(t, person, 'withdrawn-review')
+}
+
+const followsPermissions: Scenario = async (t, { ben, person, page }) => {
+  await ben('PATCH', 'config/taken/', { set: { limit: 1 } }, WAIT)
+  await person.goTo('/config/taken')
+  await button(page, 'Remove limit').click()
+  await person.waitForEditPreview()
+  await ben(
+    'POST',
+    'apply',
+    manifests('Namespace /taken { approvals: 0, roles: { viewer: [everyone] } }'),
+    WAIT,
+  )
+  await t.notThrowsAsync(page.getByRole('button', { name: /^Request.*unavailable/ }).waitFor())
+}
+
 testInBrowser('a late response discards no input and no review', (t, chromium) =>
-  runScenarios(t, chromium, [keepsATypedFilter, keepsAReview, parsesOptionsAtOnce]),
+  runScenarios(t, chromium, [
+    keepsATypedFilter,
+    keepsAReview,
+    parsesOptionsAtOnce,
+    storesNoLateSecret,
+    explainsAWithdrawnReview,
+    followsPermissions,
+  ]),
 )

@@ -1,37 +1,17 @@
-import type { ExecutionContext } from 'ava'
 import type { Page } from 'playwright-core'
 import type { RequestView } from '../../runtime/core/contract/request-views.ts'
 import { type ApiCall, manifests } from '../kit/central.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import type { InspectorUser } from './browse.ts'
+import { inspect } from './inspect.test.kit.ts'
 import { runScenarios, type Scenario } from './run-scenarios.test.kit.ts'
 
 const testInBrowser = testWith('chromium')
 const WAIT = { prefer: 'wait=30' }
-const VIEWS = [
-  ['phone', 'light', 390],
-  ['dark', 'dark', 1440],
-  ['light', 'light', 1440],
-] as const
 
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true })
 const field = (page: Page, name: string) => page.getByLabel(name, { exact: true })
 const mainText = (page: Page) => page.locator('main').innerText()
-
-/** Checks both themes. `KONOR_SCREENSHOTS=DIR` also saves them, and the view of a phone. */
-async function isAccessible(t: ExecutionContext, person: InspectorUser, name: string): Promise<void> {
-  const { page } = person
-  const folder = process.env['KONOR_SCREENSHOTS']
-  await person.waitForEditPreview()
-  for (const [view, colorScheme, width] of VIEWS) {
-    await page.setViewportSize({ width, height: 900 })
-    await page.emulateMedia({ colorScheme })
-    t.true(await page.evaluate('document.documentElement.scrollWidth <= innerWidth'), `${name}, ${view}`)
-    const rules = view === 'dark' ? ['color-contrast'] : undefined
-    if (view !== 'phone') t.deepEqual(await person.accessibilityViolations(rules), [], `${name}, ${view}`)
-    if (folder) await page.screenshot({ path: `${folder}/${name}-${view}.png`, fullPage: true })
-  }
-}
 
 async function addKey(page: Page, key: string, text: string): Promise<void> {
   await field(page, 'New key').fill(key)
@@ -67,7 +47,8 @@ const sealsAnyValue: Scenario = async (t, { ben, person, page }) => {
   await page.getByRole('link', { name: 'Review /mail' }).click()
   t.is(await page.getByLabel('Message').inputValue(), 'seal the sender')
   await person.waitForText('Earlier versions still have the plain value of sender')
-  await isAccessible(t, person, 'seal')
+  t.regex(await page.locator('.review .changes').first().innerText(), /sender\s*sealed, value unchanged/)
+  await inspect(t, person, 'seal')
   t.notRegex(await person.clickAndConfirm('Apply'), /4711|zq81/)
   t.deepEqual(await stored(ben, '/mail/sender'), ['shop', true])
   t.deepEqual(await stored(ben, '/mail/greeting'), ['4711', true])
@@ -113,7 +94,7 @@ const keepsSecretsOutOfAManifest: Scenario = async (t, { ben, person, page }) =>
   await button(page, 'Apply').waitFor()
   const manifest = await page.getByRole('region', { name: 'Manifest' }).innerText()
   t.is(manifest.match(/\$sealed/g)?.length, 2)
-  await isAccessible(t, person, 'new-set')
+  await inspect(t, person, 'new-set')
   await button(page, 'Apply').click()
   await page.waitForURL('**/config/pay/web')
   t.deepEqual(await stored(ben, '/pay/web/bank'), ['4711', true])
@@ -150,7 +131,7 @@ const reachesEveryKey: Scenario = async (t, { ben, person, page }) => {
   t.regex(await mainText(page), /Showing 1001 of 1100 keys[^]*k2050 already exists/)
   await field(page, 'Find a key').fill('k2099')
   await person.waitForText('old-1099')
-  await isAccessible(t, person, 'large')
+  await inspect(t, person, 'large')
   await button(page, 'Discard changes').click()
 }
 
@@ -239,7 +220,7 @@ const mergesAColleaguesLines: Scenario = async (t, { ben, person, page }) => {
   t.regex((await ben('POST', `requests/${id}/submit`)).body.detail ?? '', /would revert .* file in \/lines/)
   await person.clickAndConfirm('Edit')
   await button(page, 'Merge').waitFor()
-  await isAccessible(t, person, 'edit-request')
+  await inspect(t, person, 'edit-request')
   await button(page, 'Merge').click()
   await person.clickAndConfirm('Update')
   await page.waitForURL(`**/requests/${id}`)
@@ -271,7 +252,7 @@ const keepsDecisions: Scenario = async (t, { ben, person, page }) => {
   await page.getByRole('link', { name: 'View job' }).waitFor()
   await page.locator('.changes', { hasText: /limit.*1.*23/s }).waitFor()
   t.regex(await mainText(page), /rejected\s+key\/admin.*too high.*approved\s+key\/admin.*load tested/s)
-  await isAccessible(t, person, 'closed-request')
+  await inspect(t, person, 'closed-request')
 }
 
 const editsADraft: Scenario = async (t, { ana, ben, person, page }) => {
@@ -300,7 +281,7 @@ const auditsRequestsByPath: Scenario = async (t, { ana, ben, person, page }) => 
     t.regex(rows.join(), /More.*\/audited/s, step)
   }
   t.is(await page.locator('main a[href^="/actors/"]').count(), 0)
-  await isAccessible(t, person, 'audit')
+  await inspect(t, person, 'audit')
   await page.getByRole('link', { name: 'More' }).first().click()
   await page.locator('.changes', { hasText: /limit.*1.*37/s }).waitFor()
 }

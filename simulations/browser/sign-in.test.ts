@@ -1,9 +1,11 @@
 import { manifests, startTestCentral } from '../kit/central.test.kit.ts'
 import { OidcProvider } from '../../runtime/core/identity/oidc-provider.ts'
+import { SESSION_MS } from '../../runtime/server/api/sessions/sessions.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { CLIENT, TestOidcProvider } from '../kit/oidc-provider.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
-import { openBrowser } from './browse.ts'
+import { InspectorUser, openBrowser } from './browse.ts'
 
 const testInBrowser = testWith('chromium')
 
@@ -31,3 +33,32 @@ testInBrowser(
     t.is(page.url(), `${url}/audit`)
   },
 )
+
+testInBrowser('a session expires in central, and an edit outlives the next sign-in', async (t, chromium) => {
+  let aheadMs = 0
+  const clock: Clock = {
+    monotonicMs: () => nodeClock.monotonicMs(),
+    wallMs: () => nodeClock.wallMs() + aheadMs,
+    startTimer: (delayMs, fire) => nodeClock.startTimer(delayMs, fire),
+  }
+  const { root, rootKey, url } = await startTestCentral(t, { clock })
+  await root('PATCH', 'config/web/', { set: { limit: 1 } }, { prefer: 'wait=30' })
+  const person = await InspectorUser.signIn(await openBrowser(t, chromium), {
+    control: { url, apiKey: () => rootKey },
+  })
+  const { page } = person
+  await person.goTo('/config/web')
+  await page.getByRole('button', { name: 'Edit limit' }).click()
+  await page.getByLabel('Value of limit').fill('2')
+  await person.waitForEditPreview()
+
+  aheadMs = SESSION_MS
+  await person.waitForText('Your session has expired.')
+  const other = await person.context.newPage()
+  await other.goto(url)
+  await other.getByLabel('API key').fill(rootKey)
+  await other.getByRole('button', { name: 'Sign in' }).click()
+  await page.getByText('Your session has expired.').waitFor({ state: 'detached' })
+  await person.clickAndConfirm('Apply')
+  t.is((await root('GET', 'config/web/limit')).body.value, 2)
+})

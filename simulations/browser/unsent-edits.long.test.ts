@@ -1,4 +1,3 @@
-import type { ExecutionContext } from 'ava'
 import type { Locator, Page } from 'playwright-core'
 import type { GroupView } from '../../runtime/core/contract/views.ts'
 import { flagEntry, splitEntry } from '../../runtime/core/manifest/flags/flag.test.kit.ts'
@@ -8,6 +7,7 @@ import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { InspectorUser, openBrowser } from './browse.ts'
 import { startFleet } from './fleet.ts'
+import { inspect } from './inspect.test.kit.ts'
 import { runScenarios, type Scenario } from './run-scenarios.test.kit.ts'
 
 const testInBrowser = testWith('chromium')
@@ -24,16 +24,6 @@ const configSet = (path: string, entries: object) => manifest('ConfigSet', { pat
 async function edgesOf(part: Locator): Promise<{ readonly top: number; readonly bottom: number }> {
   const { y = NaN, height = NaN } = (await part.boundingBox()) ?? {}
   return { top: y, bottom: y + height }
-}
-
-/** Checks both themes. `KONOR_SCREENSHOTS=DIR` also saves each view. */
-async function isAccessible(t: ExecutionContext, person: InspectorUser, name: string): Promise<void> {
-  const folder = process.env['KONOR_SCREENSHOTS']
-  for (const colorScheme of ['dark', 'light'] as const) {
-    await person.page.emulateMedia({ colorScheme })
-    t.deepEqual(await person.accessibilityViolations(), [], `${name}, ${colorScheme}`)
-    if (folder) await person.page.screenshot({ path: `${folder}/${name}-${colorScheme}.png` })
-  }
 }
 
 const keepsEditsInSight: Scenario = async (t, { ben, person, page }) => {
@@ -53,7 +43,7 @@ const keepsEditsInSight: Scenario = async (t, { ben, person, page }) => {
   await field(page, 'Value of setting-0').fill('5')
   await ben('PUT', 'config/app/setting-0', { value: 6 })
   await bar.getByText('setting-0 changed while you were editing').waitFor()
-  await isAccessible(t, person, 'edits')
+  await inspect(t, person, 'edits')
   await button(page, 'Discard the edit of setting-0').click()
 
   await page.reload()
@@ -62,10 +52,10 @@ const keepsEditsInSight: Scenario = async (t, { ben, person, page }) => {
   t.is(await page.locator('.tag.unsent').count(), 3)
   await person.goTo('/')
   t.regex(await bar.innerText(), /3 unsent changes in \/app/)
-  await isAccessible(t, person, 'overview')
+  await inspect(t, person, 'unsent-overview')
   await bar.getByRole('link', { name: 'Review' }).click()
   await page.locator('h3:focus', { hasText: 'Review changes' }).waitFor()
-  await isAccessible(t, person, 'review')
+  await inspect(t, person, 'unsent-review')
   t.true((await edgesOf(button(page, 'Apply'))).bottom < (await edgesOf(bar)).top)
   await person.clickAndConfirm('Apply')
   await page.waitForURL(/\/jobs\//)
@@ -84,7 +74,7 @@ const coversNoField: Scenario = async (t, { person, page }) => {
   await barOf(page).waitFor()
   await page.evaluate('new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))')
   t.true(await page.evaluate(isClear), 'when the bar appears')
-  await isAccessible(t, person, 'phone-field')
+  await inspect(t, person, 'phone-field')
   for (let presses = 1; presses <= 12; presses++) {
     await page.keyboard.press('Tab')
     t.true(await page.evaluate(isClear), `after ${presses} presses of Tab`)
@@ -123,7 +113,7 @@ const turnsOffOneFlag: Scenario = async (t, { ben, person, page }) => {
     await page.getByRole('dialog').getByRole('heading', { name: 'shop', exact: true }).waitFor()
     t.true(await confirm.isDisabled(), 'the reason is required')
     await page.keyboard.type('incident 7')
-    if (key !== 'staff') await isAccessible(t, person, `phone-off-${key}`)
+    if (key !== 'staff') await inspect(t, person, `phone-off-${key}`)
     await confirm.click()
     await page.waitForURL(/\/jobs\//)
     t.is(await page.evaluate('clicks'), 3)
@@ -174,7 +164,7 @@ const usesTheSchema: Scenario = async (t, { ben, person, page }) => {
   await page.keyboard.insertText(' pasted-sample\n')
   await person.waitForText('This value starts with whitespace and ends with a line break')
   await person.waitForText('is part of the value of password')
-  await isAccessible(t, person, 'schema')
+  await inspect(t, person, 'schema')
   await button(page, 'Trim').click()
   await page.keyboard.press('Enter')
   await page.locator('h3:focus', { hasText: 'Review changes' }).waitFor()
@@ -200,7 +190,7 @@ const guidesANewConfigSet: Scenario = async (t, { ben, person, page }) => {
   await field(page, 'Key 2').fill('host')
   await field(page, 'Value 2').fill('db.internal\u200B ')
   await person.waitForText('This value ends with whitespace')
-  await isAccessible(t, person, 'new-set')
+  await inspect(t, person, 'unsent-new-set')
   await button(page, 'Trim').click()
   await button(page, 'Add a key').click()
   await field(page, 'Key 3').fill('db-pw')
@@ -280,7 +270,7 @@ const allowsAJump: Scenario = async (t, { ben, person, page }) => {
   await person.goTo('/config/edge/prod')
   await button(page, 'Remove old').click()
   await choice.waitFor()
-  await isAccessible(t, person, 'jump')
+  await inspect(t, person, 'jump')
   await choice.check()
   await person.clickAndConfirm('Apply')
   await page.waitForURL(/\/jobs\//)
@@ -333,11 +323,10 @@ testInBrowser('a decision shows what differs in brief, and no secret', async (t,
   await item.getByRole('button', { name: 'Show 1 more key' }).waitFor()
   t.regex(await item.innerText(), /7001[^]*7002[^]*line 0 of text 1/)
   t.notRegex(await item.innerText(), /line 20|8002/)
-  await isAccessible(t, person, 'decision')
+  await inspect(t, person, 'decision')
   await item.getByRole('button', { name: 'Promote', exact: true }).click()
   await page.getByRole('dialog').getByText('8002').waitFor()
   t.regex(await page.getByRole('dialog').innerText(), /7001[^]*7002/)
-  await page.setViewportSize(PHONE)
-  await isAccessible(t, person, 'phone-decision')
+  await inspect(t, person, 'decision-dialog')
   t.notRegex(await page.content(), /sealed-sample/)
 })
