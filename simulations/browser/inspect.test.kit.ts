@@ -8,7 +8,7 @@ const VIEWS = [
   ['light', 1280, 'light'],
 ] as const
 
-/** Checks the page in both themes and at phone width. `KONOR_SCREENSHOTS=DIR` saves each view. It restores the page's size. */
+/** Checks the page in both themes and at phone width. `KONOR_SCREENSHOTS=DIR` saves each view. */
 export async function inspect(t: ExecutionContext, person: InspectorUser, state: string): Promise<void> {
   const { page } = person
   const directory = process.env['KONOR_SCREENSHOTS']

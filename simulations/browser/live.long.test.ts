@@ -84,12 +84,14 @@ const endsKeys: Step = async (t, { person, page, request }) => {
   await request('DELETE', 'keys/old')
   await person.goTo('/keys')
   t.notRegex(await page.getByRole('row', { name: /^old revoked/ }).innerText(), /in \d+d/)
+  await inspect(t, person, 'keys')
 }
 
-const findsJobsOfKey: Step = async (_, { person, page }) => {
+const findsJobsOfKey: Step = async (t, { person, page }) => {
   await person.goTo('/jobs?path=/shop/host')
   await person.waitForText('These jobs changed the key host')
   await page.getByRole('row').filter({ hasText: 'succeeded' }).waitFor()
+  await inspect(t, person, 'jobs-of-key')
 }
 
 const looksUpPast: Step = async (t, { person, page }) => {
@@ -121,6 +123,7 @@ const keepsNamesInBoxes: Step = async (t, { person, page }) => {
       return own.x < box.x || own.x + own.width > box.x + box.width
     }).map(text => text.textContent)`)
   t.deepEqual(crossing, [])
+  await inspect(t, person, 'messages')
 }
 
 const startsBadChange: Step = async (_, { cluster, person, page, request }) => {
@@ -154,9 +157,11 @@ const showsUndoneBake: Step = async (t, { cluster, person, page, request }) => {
   await cluster.control.settled(undo.id)
   await person.goTo(`/jobs/${job}`)
   await page.getByRole('group', { name: 'shop', exact: true }).getByText('harmed', { exact: true }).waitFor()
+  await inspect(t, person, 'undone-job')
   await person.goTo(`/jobs/${undo.id}`)
   const changes = await page.getByRole('region', { name: 'Changes by group' }).innerText()
   t.regex(changes, /db\.exmaple\.com.*db\.example\.com/s)
+  await inspect(t, person, 'undo-job')
 }
 
 const showsStoppedProcess: Step = async (t, { cluster, person, page }) => {
@@ -187,10 +192,11 @@ const countsDeadNode: Step = async (t, { cluster, person, page }) => {
   await cluster.control.settled(job.id)
   await person.goTo(`/jobs/${job.id}`)
   await person.waitForText(/Committed on [12] of 3 nodes/)
+  await inspect(t, person, 'partial-job')
   await person.goTo('/flags')
   await page.getByRole('row').filter({ hasText: 'wrap' }).getByText('delivered to 2 of 3 nodes').waitFor()
   t.notRegex(await page.getByRole('row').filter({ hasText: 'beta' }).innerText(), /delivered to/)
-  await inspect(t, person, 'flags')
+  await inspect(t, person, 'partial-flags')
 }
 
 const reportsSilence: Step = async (t, { cluster, person, page }) => {
