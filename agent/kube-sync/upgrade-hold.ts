@@ -327,7 +327,7 @@ export class UpgradeHold {
       {
         ids: bypassed,
         reason: 'NotHeld',
-        text: `gets the edit with its new template, and no canary has tested them${cause}`,
+        text: `gets the edit with its new template, and no canary has tested them${cause}. Only a rollback with your deploy tool reverts them`,
         isWarning: true,
       },
       { ids: released, reason: 'Released', text: 'continues with its current template', isWarning: false },
