@@ -174,10 +174,14 @@ const showsStoppedProcess: Step = async (t, { cluster, person, page }) => {
   const listed = table.getByRole('row').filter({ hasText: 'n2' })
   t.notRegex(await listed.innerText(), /not running/)
   await member.kill()
-  await t.notThrowsAsync(listed.getByText('process not running').waitFor(), 'the table is live')
-  await table.close()
-  await t.notThrowsAsync(row.getByText('not running').waitFor(), "the node's page is live")
+  // After about 35 s, even a page that does not poll is refreshed.
+  const soon = { timeout: 20_000 }
+  await Promise.all([
+    t.notThrowsAsync(listed.getByText('process not running').waitFor(soon), 'the table is live'),
+    t.notThrowsAsync(row.getByText('not running').waitFor(soon), "the node's page is live"),
+  ])
   await page.locator('.heading').getByText('process not running').waitFor()
+  await table.close()
 }
 
 const countsDeadNode: Step = async (t, { cluster, person, page }) => {
