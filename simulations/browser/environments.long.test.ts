@@ -1,6 +1,7 @@
 import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { openBrowser, InspectorUser } from './browse.ts'
+import { inspect } from './inspect.test.kit.ts'
 
 const testInBrowser = testWith('chromium')
 
@@ -34,12 +35,6 @@ testInBrowser(
     const person = await InspectorUser.signIn(await openBrowser(t, chromium), cluster)
     const { page } = person
     const columns = () => page.getByRole('table').getByRole('columnheader').allInnerTexts()
-    const isAccessible = async (what: string) => {
-      for (const colorScheme of ['dark', 'light'] as const) {
-        await page.emulateMedia({ colorScheme })
-        t.deepEqual(await person.accessibilityViolations(), [], `${what}, ${colorScheme}`)
-      }
-    }
 
     await person.goTo('/environments')
     await page.getByRole('link', { name: 'test → staging → prod' }).waitFor()
@@ -52,11 +47,11 @@ testInBrowser(
     )
     await page.getByRole('button', { name: 'Select 3 differing keys' }).click()
     await page.getByRole('checkbox', { name: 'debug' }).uncheck()
-    await isAccessible('page')
+    await inspect(t, person, 'environments-page')
     await page.getByRole('button', { name: 'Promote', exact: true }).click()
     const dialog = page.getByRole('dialog')
     t.regex(await dialog.getByRole('row', { name: /^limit/ }).innerText(), /limit\s+test\s+\w+\s+2\s+1/)
-    await isAccessible('dialog')
+    await inspect(t, person, 'environments-dialog')
     t.false((await page.content()).includes('zq-secret'))
     await dialog.getByRole('button', { name: 'Promote 2 keys to /staging' }).click()
     await page.waitForURL(/\/jobs\//)
@@ -74,7 +69,7 @@ testInBrowser(
     await page.waitForURL(/\/requests\//)
     const evidence = page.getByRole('table', { name: 'Where the values ran' })
     t.regex(await evidence.innerText(), /limit\s+test\s+\w+\s+2\s+1/)
-    await isAccessible('request')
+    await inspect(t, person, 'environments-request')
     t.deepEqual(person.pageErrors, [])
   },
 )
