@@ -127,7 +127,7 @@ async function stageFiles(folder: string, files: readonly RenderedFile[]): Promi
     const { mode = real?.mode ?? 0o600, uid = real?.uid ?? -1, gid = real?.gid ?? -1 } = access ?? {}
     if (process.getuid?.() === 0) await chown(stagedPath, uid, gid)
     await chmod(stagedPath, mode & 0o777)
-    staged.push({ path, stagedPath, isChanged: !(await hasContent(path, text)) })
+    staged.push({ path, stagedPath, isChanged: !(await hasContent({ path, text })) })
   }
   return staged
 }

@@ -7,13 +7,14 @@ import { hasAccess } from './file-access.ts'
 import { FolderLinks } from './folders/folder-links.ts'
 import { byFolder } from './folders/folder-tree.ts'
 import { inBatches } from './in-batches.ts'
+import { knownFiles } from './known-files.ts'
 import { listKeys } from './process-variables.ts'
 import type { RenderedFile } from './rendered-files.ts'
 import { hasContent } from './write-files.ts'
 
 /** An editor saves a file in several steps. */
 const QUIET_MS = 300
-/** Finds the changes that cause no event, such as those on a network file system. */
+/** Finds the changes that cause no event, such as those on a network file system. It reads every file. */
 export const RECHECK_MS = 60_000
 /** The delay between attempts to restore the files after a rejected revision, for example on a full disk. */
 const RESTORE_RETRY_MS = 5_000
@@ -47,6 +48,7 @@ export class DriftMonitor {
   #drifted: readonly string[] = []
   #watchers: FSWatcher[] = []
   #restoresMs: number[] = []
+  #readAllAtMs = -Infinity
   #isDueSoon = false
   #isPaused = false
   #cancelTimer: () => void = () => undefined
@@ -132,11 +134,13 @@ export class DriftMonitor {
   /** Watches folders, because an editor replaces the file. Each check renews the watches for the same reason. */
   async #watch(): Promise<void> {
     const paths = this.#expected.map(({ path }) => resolve(path))
-    const targets = await Promise.all(paths.map(path => realpath(path).catch(() => path)))
+    // A link in a folder leads to another of its files, or has drifted.
+    const singles = this.#expected.filter(({ member }) => member === undefined)
+    const targets = await Promise.all(singles.map(({ path }) => realpath(path).catch(() => resolve(path))))
     this.#unwatch()
     this.#isDueSoon = false
     if (this.#options.signal.aborted || paths.length === 0) return
-    this.#checkAfter(RECHECK_MS)
+    this.#scheduleRecheck()
     for (const [folder, files] of byFolder([...paths, ...targets])) {
       const names = new Set([...files.map(path => basename(path)), basename(folder), null])
       try {
@@ -148,6 +152,16 @@ export class DriftMonitor {
         // The folder is gone, or the system has no watches left. The periodic check still runs.
       }
     }
+  }
+
+  /** If the periodic check is due, this check becomes it. Frequent changes therefore cannot postpone it. */
+  #scheduleRecheck(): void {
+    const nowMs = this.#options.clock.monotonicMs()
+    if (nowMs >= this.#readAllAtMs) {
+      for (const { path } of this.#expected) knownFiles.forget(path)
+      this.#readAllAtMs = nowMs + RECHECK_MS
+    }
+    this.#checkAfter(this.#readAllAtMs - nowMs)
   }
 
   #unwatch(): void {
@@ -172,15 +186,15 @@ async function driftedPaths(files: readonly RenderedFile[]): Promise<string[]> {
 }
 
 /** A pipe or a device has no content to compare. */
-async function hasDrifted(
-  { path, text, access = {}, member }: RenderedFile,
-  links: FolderLinks | undefined,
-): Promise<boolean> {
+async function hasDrifted(expected: RenderedFile, links: FolderLinks | undefined): Promise<boolean> {
+  const { path, text, access = {}, member } = expected
   const file = await (member ? lstat : stat)(path).catch(() => undefined)
   if (file === undefined || file.isDirectory()) return true
   // An edit through such a link is drift of its target.
   if (file.isSymbolicLink() && links?.leadsToEqual(member?.name ?? '', await readlink(path).catch(() => '')))
     return !existsSync(path)
   if (!file.isFile()) return member !== undefined
-  return file.size !== Buffer.byteLength(text) || !hasAccess(file, access) || !(await hasContent(path, text))
+  return (
+    file.size !== Buffer.byteLength(text) || !hasAccess(file, access) || !(await hasContent(expected, file))
+  )
 }

@@ -61,6 +61,6 @@ export function isGuardedFile(file: FileSpec): boolean {
 
 /** Whether any file on disk differs from its rendered content. */
 export async function anyFileDiffers(files: readonly RenderedFile[]): Promise<boolean> {
-  const same = await inBatches(files, ({ path, text }) => hasContent(path, text))
+  const same = await inBatches(files, file => hasContent(file))
   return same.includes(false)
 }

@@ -1,9 +1,10 @@
-import { constants } from 'node:fs'
+import { constants, type Stats } from 'node:fs'
 import { type FileHandle, lstat, open, readFile, rename, rm, stat, unlink } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { type FileAccess, hasAccess } from './file-access.ts'
 import { withTarget } from './file-target.ts'
+import { knownFiles } from './known-files.ts'
 import { newCopyName, readyCopyName } from './temporary-copies.ts'
 
 const NEW_FILE_MODE = 0o600
@@ -234,9 +235,12 @@ async function readsAs(path: string, text: string | Buffer): Promise<boolean> {
 }
 
 /** Whether a path is a regular file with this content. It never reads from a pipe. */
-export async function hasContent(path: string, text: string | Buffer): Promise<boolean> {
-  const existing = await stat(path).catch(() => undefined)
-  return existing?.isFile() === true && readsAs(path, text)
+export async function hasContent({ path, text, member }: RenderedFile, stats?: Stats): Promise<boolean> {
+  const existing = stats ?? (await stat(path).catch(() => undefined))
+  if (existing?.isFile() !== true) return false
+  if (member === undefined) return readsAs(path, text)
+  const held = await knownFiles.read(path, existing, text, () => readFile(path)).catch(() => undefined)
+  return held?.equals(Buffer.from(text)) === true
 }
 
 export async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {

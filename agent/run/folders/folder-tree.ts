@@ -1,9 +1,11 @@
 // Access to the files below a managed folder, and to their copies. It follows no link there.
+import type { Stats } from 'node:fs'
 import { lstat, readdir, readlink, rename, rm, symlink } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import type { FileAccess } from '../file-access.ts'
 import { withFolder } from '../file-target.ts'
 import { inBatches } from '../in-batches.ts'
+import { knownFiles } from '../known-files.ts'
 import { fingerprintOf } from '../run-state.ts'
 import { accessOf, readNoFollow, unlessMissing, writeCopy } from '../write-files.ts'
 import { parentsOf } from './folder-spec.ts'
@@ -26,15 +28,26 @@ export type TreeNode =
 /** By path relative to the root, which is `.`. A missing path is absent. */
 export type Tree = ReadonlyMap<string, TreeNode>
 
-/** Reads the named paths and their parents. It creates a missing root. */
-export async function readTree(root: string, names: readonly string[]): Promise<Tree> {
+/** Reads the named paths and their parents, except files known to be as `expected`. It creates a missing root. */
+export async function readTree(
+  root: string,
+  names: readonly string[],
+  expected: ReadonlyMap<string, string | Buffer> = new Map(),
+): Promise<Tree> {
   const top = await withFolder(root, { isGuarded: true, makesFolders: true }, held => readNode(`${held}/.`))
   const tree = new Map<string, TreeNode>([['.', top]])
-  for (const [folder, members] of byFolder(new Set(names.flatMap(name => [...parentsOf(name), name]))))
+  for (const [folder, members] of byFolder(
+    new Set([...new Set(names)].flatMap(name => [...parentsOf(name), name])),
+  ))
     if (tree.get(folder)?.kind === 'folder')
       await inFolder(root, folder, held =>
         inBatches(members, async name => {
-          const node = await unlessMissing(readNode(join(held, basename(name))))
+          const [path, text] = [join(held, basename(name)), expected.get(name)]
+          const read = (stats: Stats): Promise<Buffer> =>
+            text === undefined
+              ? readNoFollow(path)
+              : knownFiles.read(join(root, name), stats, text, () => readNoFollow(path))
+          const node = await unlessMissing(readNode(path, read))
           if (node !== undefined) tree.set(name, node)
         }),
       )
@@ -106,12 +119,15 @@ export function permitted(access: FileAccess): FileAccess {
   return process.getgroups?.().includes(gid) ? { ...rest, gid } : rest
 }
 
-async function readNode(path: string): Promise<TreeNode> {
+async function readNode(
+  path: string,
+  read: (stats: Stats) => Promise<Buffer> = () => readNoFollow(path),
+): Promise<TreeNode> {
   const stats = await lstat(path)
   if (stats.isSymbolicLink()) return { kind: 'link', target: await readlink(path) }
   if (stats.isDirectory()) return { kind: 'folder', access: accessOf(stats), children: await readdir(path) }
   if (!stats.isFile()) return { kind: 'special file' }
   if (stats.size > REPLACED_BYTES_MAX)
     throw new Error(`${path} is larger than ${REPLACED_BYTES_MAX / 2 ** 20} MiB`)
-  return { kind: 'file', bytes: await readNoFollow(path), access: permitted(accessOf(stats)) }
+  return { kind: 'file', bytes: await read(stats), access: permitted(accessOf(stats)) }
 }

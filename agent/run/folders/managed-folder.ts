@@ -53,6 +53,7 @@ export class ManagedFolder {
       const tree = await readTree(
         spec.path,
         [...wanted, ...managed].map(file => file.name),
+        new Map(wanted.map(file => [file.name, file.text])),
       )
       const change = planFolder({ ...index, spec, revision: next.revision, wanted, tree, restored })
       const previous = new Map([...change.contents.keys()].map(name => [name, contentAt(tree, name)]))
