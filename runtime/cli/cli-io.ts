@@ -131,6 +131,11 @@ export async function withInterruptHint<Result>(
   }
 }
 
+/** Whether results go to a terminal, and not to a pipe or a file. */
+export function printsToTerminal(): boolean {
+  return process.stdout.isTTY === true
+}
+
 /** The width of the terminal that receives results. Infinite for a pipe or a file. */
 export function outputWidth(): number {
   return (process.stdout.isTTY === true && process.stdout.columns) || Infinity

@@ -3,6 +3,9 @@ import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
 import { printValues } from '../resources/group-values.ts'
 import type { CliCommand, ClientParts } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
+import { printsToTerminal } from '../cli-io.ts'
+import type { Printable } from '../output/print.ts'
+import type { Session } from '../session.ts'
 import { revealOption } from '../reveal-option.ts'
 
 type Flags = Readonly<Record<string, string | true>>
@@ -21,7 +24,7 @@ export function declareGet(program: CliCommand, parts: ClientParts): void {
     .command('get')
     .summary('list resources, or show one')
     .description(
-      'List the resources of one kind, or show one by name. Tables show ages. Use -o wide for timestamps and more columns. A job with more than four groups names the one with the worst outcome, and counts the rest. `konor describe job ID` and -o json list all of them.',
+      'List the resources of one kind, or show one by name. Tables show ages. Use -o wide for timestamps and more columns. A job with more than four groups names the one with the worst outcome, and counts the rest. `konor describe job ID` and -o json list all of them. On a terminal, a table of jobs has the newest 20, unless you pass --since. A pipe gets every job.',
     )
     .argument('<kind>', names.join(' | '))
     .argument(
@@ -84,19 +87,24 @@ export function declareGet(program: CliCommand, parts: ClientParts): void {
       if (node !== undefined) throw usageError('--node applies only to konor get values GROUP')
       const resource = resourceTypeNamed(kindName, resources)
       const filter = filterOf(flags, name === undefined ? resource : undefined, resources)
-      const client = session.client()
       const found =
         name === undefined
-          ? await (session.format === 'yaml' && resource.listInFull !== undefined
-              ? resource.listInFull(client)
-              : resource.list(client, session.format === 'wide', filter, session.format === 'name'))
-          : await resource.getOne(client, name)
+          ? await list(session, resource, filter)
+          : await resource.getOne(session.client(), name)
       await session.print(found)
       if (found.note !== undefined) session.io.note(found.note)
       if (found.names.length > 0) return
       if (Object.keys(filter).length > 0) return session.io.note('no matches found')
       session.io.note(EMPTY_LIST_NOTES[resource.singular] ?? `no ${resource.plural} found`)
     })
+}
+
+function list(session: Session, resource: ResourceType, filter: Record<string, string>): Promise<Printable> {
+  const [client, format] = [session.client(), session.format]
+  if (format === 'yaml' && resource.listInFull !== undefined) return resource.listInFull(client)
+  if ((format === 'table' || format === 'wide') && printsToTerminal() && resource.listNewest !== undefined)
+    return resource.listNewest(client, filter)
+  return resource.list(client, format === 'wide', filter, format === 'name')
 }
 
 /** Converts the flags to a query. Each flag must be a filter of the listed resource type. */

@@ -24,6 +24,8 @@ export interface ResourceType {
     filter?: Readonly<Record<string, string | undefined>>,
     isNamesOnly?: boolean,
   ): Promise<Printable>
+  /** Replaces `list` for a table on a terminal. For types whose list grows with the cluster's age. */
+  listNewest?(client: Client, filter: Readonly<Record<string, string | undefined>>): Promise<Printable>
   getOne(client: Client, name: string): Promise<Printable>
   /**
    * Returns all resources with their full content, in a form that `apply` accepts. For types whose list is only a

@@ -19,7 +19,7 @@ import {
   tokenColumns,
 } from '../output/columns.ts'
 import { alertColumns, nodeHealthColumns } from '../output/health-text.ts'
-import { printableList, type Printable, renderTable } from '../output/print.ts'
+import { printableList, type Printable } from '../output/print.ts'
 import { apps } from './apps.ts'
 import { configSets } from './config-sets.ts'
 import { dependencies, quotas } from './dependencies.ts'
@@ -32,7 +32,7 @@ import type { RequestView } from '../../core/contract/request-views.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { stagesOf } from '../../core/contract/job-stages.ts'
 import { futureTime } from '../output/job-progress.ts'
-import { jobDetailLines } from '../output/job-text.ts'
+import { listJobs, NEWEST_JOBS } from './list-jobs.ts'
 
 const nodeGroupColumns: readonly Column<NodeView['groups'][number]>[] = [
   { title: 'GROUP', cell: group => group.group },
@@ -151,21 +151,10 @@ const jobs: ResourceType = {
     ['get', 'describe', 'wait'],
   ),
   filters: ['group', 'path', 'since'],
-  async list(client, _isWide, filter = {}, isNamesOnly = false) {
-    const isFiltered = Object.keys(filter).length > 0
-    const found = await client.list<JobView>(
-      '/api/v1/jobs',
-      isFiltered && !isNamesOnly ? { ...filter, diff: true } : filter,
-    )
-    // A misspelled group must not look like one without changes. This read fails for it.
-    if (found.length === 0 && filter['group'] !== undefined)
-      await client.get(`/api/v1/groups/${encodeURIComponent(filter['group'])}`)
-    return {
-      ...printableList(found, jobColumns, ({ id }) => `job/${id}`),
-      text: (isWide, _isRedacted, masksDiffs = true) =>
-        renderTable(found, jobColumns, isWide, job => (isFiltered ? jobDetailLines(job, masksDiffs) : [])),
-    }
-  },
+  list: (client, _isWide, filter = {}, isNamesOnly = false) => listJobs(client, filter, { isNamesOnly }),
+  // `--since` is the user's own bound.
+  listNewest: (client, filter) =>
+    listJobs(client, filter, filter['since'] === undefined ? { countMax: NEWEST_JOBS } : {}),
 }
 
 const requests: ResourceType = {
