@@ -8,7 +8,7 @@ import type { DeferredCheck, ManifestDocument } from './manifest-document.ts'
 import { Problems, refusalOf } from './problems.ts'
 import type { ReadDocument } from './read-document.ts'
 
-/** Finding a line is slow. A problem in a later field gets the line of the schema. */
+/** Finding a line in YAML is slow. A problem in a later field gets the line of the schema. */
 const FIELD_LINES_MAX = 200
 
 /** Returns checks that report no problems and append their work to `deferred`. */

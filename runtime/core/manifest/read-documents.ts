@@ -20,8 +20,9 @@ import { documentsIn } from './documents-in.ts'
 import { isCode, machineAsDocument, machineInCode } from './machine-in-code.ts'
 import type { YamlWarning, ReadDocument } from './read-document.ts'
 import { withCurrentNames } from './former-names.ts'
+import { jsonLines } from './json-lines.ts'
 import { readJson } from './read-json.ts'
-import { type Findings, type ReadValue, toJson } from './to-json.ts'
+import { type Findings, toJson } from './to-json.ts'
 import { stepsOf } from './json-pointer.ts'
 import { findMisleadingSpace } from '../../lib/text/no-break-spaces.ts'
 import { withLineFeeds } from '../../lib/text/line-feeds.ts'
@@ -54,7 +55,7 @@ export function readDocuments(source: ManifestSource, onProblem: OnProblem): Rea
   }
   const pasted = { ...typed, text }
   const json = readJson(text)
-  const found = json === undefined ? readYaml(pasted, onProblem) : [jsonDocument(pasted, json)]
+  const found = json === undefined ? readYaml(pasted, onProblem) : [{ value: json, lineOf: jsonLines(text) }]
   const documents = found.flatMap(documentsIn).map(one => machineAsDocument(one, source.file))
   if (source.wasAccepted !== true) return documents
   return documents.map(one => ({ ...one, value: withCurrentNames(one.value) }))
@@ -63,17 +64,6 @@ export function readDocuments(source: ManifestSource, onProblem: OnProblem): Rea
 /** Reads a YAML file that belongs to another program. Accepts anything that JSON can represent. */
 export function readForeignYaml(source: ManifestSource, onProblem: OnProblem): ReadDocument[] {
   return readYaml(source, onProblem, true)
-}
-
-/** Lines are needed only for errors, so the slower YAML parser computes them on demand. */
-function jsonDocument(source: ManifestSource, value: ReadValue): ReadDocument {
-  let slow: ReadDocument | undefined
-  const lineOf = (pointer: string): number => {
-    if (pointer === '') return source.text.slice(0, source.text.search(/\S/)).split('\n').length
-    slow ??= readYaml(source, () => {})[0]
-    return slow?.lineOf(pointer) ?? 1
-  }
-  return { value, lineOf }
 }
 
 function readYaml(given: ManifestSource, onProblem: OnProblem, isForeign = false): ReadDocument[] {

@@ -81,7 +81,7 @@ export function isTooDeep(text: string, depthMax: number = SYNTAX_DEPTH_MAX): bo
 }
 
 /** Returns the index of the closing quote, which is the first quote after an even number of backslashes. */
-function endOfString(text: string, start: number): number {
+export function endOfString(text: string, start: number): number {
   let at = start
   for (;;) {
     at = text.indexOf('"', at + 1)

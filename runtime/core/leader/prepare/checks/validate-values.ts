@@ -96,11 +96,11 @@ function refuseFlagsAsText(
   const texts = keys.filter(key => isMistakenFlag(plain(path, entries, key)))
   if (texts.length === 0) return
   const stacks = compiled.explanations.flatMap(({ group, after, layering }) => {
-    if (!mayBeBlockedByLayers(preparation.view, group, path)) return []
     const index = after.findIndex(layer => layer.path === path)
+    if (index <= 0 || !mayBeBlockedByLayers(preparation.view, group, path)) return []
     // An earlier override may apply to other nodes.
     const common = pathsFor({ sets: after.map(layer => layer.path), layering })
-    return after.slice(0, Math.max(0, index)).filter(layer => common.includes(layer.path))
+    return after.slice(0, index).filter(layer => common.includes(layer.path))
   })
   const below = [...new Map(stacks.map(layer => [layer.path, layer])).values()]
   for (const key of texts) {
