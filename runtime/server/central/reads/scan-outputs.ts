@@ -6,8 +6,10 @@ import type { Output } from '../../../core/kernel/input.ts'
 import { decodeOutputs } from '../../../core/kernel/record-codec.ts'
 import { type OutputId, outputIdText, parseOutputId } from './record-index.ts'
 
-/** Records per read. The journal reads only forward, so a backward scan proceeds in windows. */
+/** Maximum records per read. The journal reads only forward, so a backward scan proceeds in windows. */
 export const SCAN_WINDOW_RECORDS = 512
+/** Each window is twice as large as the last, so that a short page decodes few records. */
+const FIRST_WINDOW_RECORDS = 32
 /** Maximum records scanned per call. The page then ends with a cursor. */
 export const SCAN_RECORDS_MAX = 8_192
 
@@ -43,10 +45,12 @@ export async function scanOutputs(
   const floorSeq = Math.max(0, before.seq - SCAN_RECORDS_MAX)
   const found: FoundOutput[] = []
   let oldestSeq = 1
+  let records = FIRST_WINDOW_RECORDS
   while (found.length <= limit && before.seq > floorSeq && !isAtOldestOutput(before, oldestSeq)) {
-    const search = { before, wanted, count: limit + 1 - found.length }
+    const search = { before, wanted, count: limit + 1 - found.length, records }
     const window = await readWindow(journal, search, floorSeq, position.seq)
     oldestSeq = window.oldestSeq
+    records = Math.min(2 * records, SCAN_WINDOW_RECORDS)
     found.push(...window.entries)
     before = { timeline: position.timeline, seq: window.fromSeq, k: 0 }
   }
@@ -74,6 +78,8 @@ interface Search {
   readonly before: OutputId
   readonly wanted: OutputFilter
   readonly count: number
+  /** The size of the window. */
+  readonly records: number
 }
 
 /** Reads at most one window of retained records and returns the matching outputs older than `before`. */
@@ -85,7 +91,7 @@ async function readWindow(
 ): Promise<OutputWindow> {
   const { seq, k } = search.before
   const toSeq = Math.min(k === 0 ? seq - 1 : seq, headSeq)
-  const fromSeq = Math.max(1, floorSeq, toSeq - SCAN_WINDOW_RECORDS + 1)
+  const fromSeq = Math.max(1, floorSeq, toSeq - search.records + 1)
   try {
     return { entries: await outputsIn(journal, fromSeq, toSeq, search), fromSeq, oldestSeq: 1 }
   } catch (thrown) {
