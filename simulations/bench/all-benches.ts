@@ -7,6 +7,7 @@ import { decodeBench } from './benches/decode.ts'
 import { deploymentsBench } from './benches/deployments.ts'
 import { diskBench } from './benches/disk.ts'
 import { failoverTimeBench } from './benches/failover-time.ts'
+import { featuresBench } from './benches/features.ts'
 import {
   failoverBench,
   fleetBench,
@@ -104,5 +105,6 @@ export const allBenches: readonly Bench[] = [
   mapBench,
   deploymentsBench,
   languagesBench,
+  featuresBench,
   codePathBench,
 ]
