@@ -2,8 +2,9 @@ import type { ErrorCode, EvaluationContext, FlagMetadata, JsonValue } from '@ope
 import type { FeatureFlag, Flag } from '@openfeature/flagd-core'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { withCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
-import { evaluateRule, type Operation } from './evaluate-rule.ts'
-import { type Fields, isFields, RuleError, coerceToText } from './rule-values.ts'
+import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
+import { compileRule, type Library, type Operation, type Rule } from './compile-rule.ts'
+import { type Fields, isFields, isTextList, RuleError, coerceToText } from './rule-values.ts'
 
 /** The exports of `@openfeature/flagd-core`. The caller loads the library, because it is optional for the provider. */
 export interface FlagdLibrary {
@@ -70,21 +71,20 @@ export function compileFlag(library: FlagdLibrary, key: string, definition: unkn
   const targeting = Reflect.get(flag, '_targeting') as { readonly _engine?: RuleEngine } | undefined
   const engine = targeting?.['_engine']
   if (engine === undefined) return context => flag.evaluate(context)
-  let failure: string | undefined
-  engine.run = (rule, context) => {
-    try {
-      return variantOf(rule, context, engine)
-    } catch (error) {
-      failure = error instanceof RuleError ? error.message : 'an attribute is not supported'
-      return null
-    }
+  const rule = compileRule((definition as Flag).targeting, operatorsOf(flag, engine))
+  const outcomeOf = (variant: string | null): FlagOutcome => {
+    engine.run = () => variant
+    return flag.evaluate({})
   }
+  const outcomes = new Map([null, ...flag.variants.keys()].map(variant => [variant, outcomeOf(variant)]))
   return context => {
-    failure = undefined
-    const outcome = flag.evaluate(context)
-    return failure === undefined
-      ? outcome
-      : parseError(`the targeting rule of ${key} failed: ${String(failure)}`)
+    try {
+      const variant = variantOf(rule, key, context)
+      return outcomes.get(variant) ?? outcomeOf(variant)
+    } catch (error) {
+      const failure = error instanceof RuleError ? error.message : 'an attribute is not supported'
+      return parseError(`the targeting rule of ${key} failed: ${failure}`)
+    }
   }
 }
 
@@ -93,15 +93,24 @@ function parseError(errorMessage: string): FlagOutcome {
   return { reason: 'ERROR', errorCode: 'PARSE_ERROR' as ErrorCode, errorMessage, flagMetadata: {} }
 }
 
-/** The library's operators get the whole context, because it holds their logger. */
-function variantOf(rule: unknown, context: Fields, { methods }: RuleEngine): unknown {
-  const library = new Map<string, Operation>()
+/** The library's operators need a context that the library made, because it holds their logger. */
+function operatorsOf(flag: FeatureFlag, engine: RuleEngine): Library {
+  let context: Fields = {}
+  engine.run = (_, made) => void (context = made)
+  flag.evaluate({})
+  const { methods } = engine
+  return new Map<string, Operation>()
     .set('fractional', (args, data) => methods.fractional.method(splitArguments(args, data), context))
     .set('sem_ver', ([a, operator, b]) => methods.sem_ver.method([version(a), operator, version(b)], context))
-  const data = context['targetingKey'] === '' ? { ...context, targetingKey: null } : context
-  const result = evaluateRule(rule, { data, outer: [], library })
-  if (typeof result === 'object' && result !== null) return JSON.stringify(result)
-  if (typeof result !== 'number') return result
+}
+
+function variantOf(rule: Rule, flagKey: string, context: EvaluationContext): string | null {
+  const $flagd = { flagKey, timestamp: Math.floor(nodeClock.wallMs() / 1_000) }
+  const data: Record<string, unknown> = { ...context, $flagd }
+  if (data['targetingKey'] === '') data['targetingKey'] = null
+  const result = rule.evaluate({ data, outer: [] }) ?? null
+  if (result === null || typeof result === 'string') return result
+  if (typeof result !== 'number') return JSON.stringify(result)
   if (!Number.isFinite(result)) throw new RuleError('the result is not a finite number')
   return coerceToText(result)
 }
@@ -128,7 +137,8 @@ function splitArguments(args: readonly unknown[], data: unknown): readonly unkno
     : args[0]
   if (value === null || value === undefined || !isFields(data)) return []
   // JSON turns -0 into 0 and a date into text.
-  const plain = JSON.parse(JSON.stringify(value)) as CborValue
+  const plain =
+    typeof value === 'string' || isTextList(value) ? value : (JSON.parse(JSON.stringify(value)) as CborValue)
   const text = withCanonical(plain, bytes => Buffer.from(bytes).toString('latin1'))
   const shares = args.slice(isImplicit ? 0 : 1)
   return [text, ...shares.map((share): unknown => (Array.isArray(share) ? [share[0], share[1] ?? 1] : share))]

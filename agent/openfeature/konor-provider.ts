@@ -21,6 +21,8 @@ import {
   isCompatible,
 } from './flagd-flag.ts'
 
+type LoadedLibrary = FlagdLibrary | 'missing' | 'incompatible'
+
 /** The part of a client that the provider needs. Every client satisfies it, whatever its configuration type. */
 export interface FlagSource {
   readonly snapshot: Pick<Snapshot, 'activation' | 'group' | 'revision' | 'stale'> & {
@@ -42,7 +44,8 @@ export class KonorProvider implements Provider {
   #subscriptions: readonly (() => void)[] = []
   /** Whether the provider has reported that it is ready. */
   #isReady = false
-  #library: Promise<FlagdLibrary | 'missing' | 'incompatible'> | undefined
+  #loading: Promise<LoadedLibrary> | undefined
+  #library: LoadedLibrary | undefined
   /** The parsed flags by entry and key. An unchanged entry keeps its identity across deltas. */
   readonly #flags = new WeakMap<object, Map<string, CompiledFlag>>()
 
@@ -120,7 +123,7 @@ export class KonorProvider implements Provider {
     if (entry === undefined) return failed(fallback, ErrorCode.FLAG_NOT_FOUND, `${group} has no key ${key}`)
     let outcome: FlagOutcome = { value: entry, reason: StandardResolutionReasons.STATIC, flagMetadata: {} }
     if (isFlag(entry)) {
-      const library = await this.#load()
+      const library = (this.#library ??= await this.#load())
       if (library === 'incompatible') return failed(fallback, ErrorCode.GENERAL, INCOMPATIBLE_LIBRARY)
       if (library === 'missing')
         return failed(
@@ -130,27 +133,30 @@ export class KonorProvider implements Provider {
         )
       outcome = this.#compiled(library, key, entry)(context)
     }
-    const details = { ...outcome, flagMetadata: { ...outcome.flagMetadata, revision } }
-    if (outcome.value === undefined) return { ...details, value: fallback }
-    if (!fits(outcome.value)) return failed(fallback, ErrorCode.TYPE_MISMATCH, `${key} has a different type`)
-    return {
-      ...details,
-      value: outcome.value as T,
-      ...(stale && { reason: StandardResolutionReasons.STALE }),
-    }
+    const { value, variant, reason } = outcome
+    const flagMetadata = { ...outcome.flagMetadata, revision }
+    if (value === undefined) return { ...outcome, flagMetadata, value: fallback }
+    if (!fits(value)) return failed(fallback, ErrorCode.TYPE_MISMATCH, `${key} has a different type`)
+    const details: ResolutionDetails<T> = { value: value as T, flagMetadata }
+    if (variant !== undefined) details.variant = variant
+    if (reason !== undefined) details.reason = stale ? StandardResolutionReasons.STALE : reason
+    return details
   }
 
-  #load(): Promise<FlagdLibrary | 'missing' | 'incompatible'> {
-    return (this.#library ??= import('@openfeature/flagd-core').then(
+  #load(): Promise<LoadedLibrary> {
+    return (this.#loading ??= import('@openfeature/flagd-core').then(
       library => (isCompatible(library) ? library : 'incompatible'),
       () => 'missing' as const,
     ))
   }
 
   #compiled(library: FlagdLibrary, key: string, entry: { $flag: JsonValue }): CompiledFlag {
-    const flags = this.#flags.get(entry) ?? new Map<string, CompiledFlag>()
-    const flag = flags.get(key) ?? compileFlag(library, key, entry.$flag)
-    this.#flags.set(entry, flags.set(key, flag))
+    const flags = this.#flags.get(entry)
+    let flag = flags?.get(key)
+    if (flag === undefined) {
+      flag = compileFlag(library, key, entry.$flag)
+      this.#flags.set(entry, new Map(flags).set(key, flag))
+    }
     return flag
   }
 

@@ -12,8 +12,13 @@ export function isFields(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
+export function isTextList(value: unknown): value is readonly string[] {
+  return Array.isArray(value) && value.every(item => typeof item === 'string')
+}
+
 /** Returns an attribute as flagd receives it in JSON. */
 export function toJsonValue(value: unknown): unknown {
+  if (typeof value === 'string') return value
   if (value instanceof Date) return value.toISOString().replace(/\.?0*Z$/, 'Z')
   if (typeof value === 'bigint') return Number(value)
   return Array.isArray(value) ? value.map(toJsonValue) : (value ?? null)

@@ -8,6 +8,7 @@ import { deploymentsBench } from './benches/deployments.ts'
 import { diskBench } from './benches/disk.ts'
 import { failoverTimeBench } from './benches/failover-time.ts'
 import { featuresBench } from './benches/features.ts'
+import { flagsBench } from './benches/flags.ts'
 import {
   failoverBench,
   fleetBench,
@@ -106,5 +107,6 @@ export const allBenches: readonly Bench[] = [
   deploymentsBench,
   languagesBench,
   featuresBench,
+  flagsBench,
   codePathBench,
 ]

@@ -100,7 +100,7 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     folder: 'agent/openfeature',
-    mayImport: ['agent/sdk', 'actors/domain'],
+    mayImport: ['agent/sdk', 'actors/domain', 'runtime/lib/ports'],
     packages: ['@openfeature/server-sdk', '@openfeature/core', '@openfeature/flagd-core'],
     why: 'The provider is a thin SDK wrapper for applications that use OpenFeature.',
   },

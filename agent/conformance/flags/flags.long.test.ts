@@ -1,13 +1,14 @@
-import { cpSync, readFileSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { CrashCluster, manifest } from '../../../simulations/crash/crash-cluster.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { findProgram } from '../../../simulations/kit/system-program.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
-import { build, ClientProgram, GROUP } from '../client-program.test.kit.ts'
-import type { Language } from '../languages.test.kit.ts'
+import { ClientProgram, GROUP } from '../client-program.test.kit.ts'
+import { buildFlagClients } from './flag-clients.test.kit.ts'
 import { OPERAND_CASES, RULE_CASES } from './rule-cases.test.kit.ts'
 
 const missing = ['python3', 'mvn', 'java', 'go'].filter(program => findProgram(program) === undefined)
@@ -27,73 +28,21 @@ function split(percent: number) {
   return { $flag: { state: 'ENABLED', variants, defaultVariant: 'off', targeting: { fractional } } }
 }
 
-/** Installs each provider's libraries and builds its client in the folder. */
-async function buildClients(folder: string): Promise<readonly Language[]> {
-  const [python, java, go] = [join(folder, 'python'), join(folder, 'java'), join(folder, 'go')]
-  cpSync('agent/java', java, { recursive: true, filter: path => basename(path) !== 'target' })
-  const maven = ['-B', '-q', '-f', java, '-pl', 'openfeature', '-am', '-Dmdep.outputFile=target/classpath']
-  const builds = {
-    python: [
-      'python3',
-      '-m',
-      'pip',
-      'install',
-      '--quiet',
-      '--no-compile',
-      '--target',
-      python,
-      'openfeature-flagd-core>=2,<3',
-    ],
-    java: [
-      'env',
-      'MAVEN_OPTS=-XX:TieredStopAtLevel=1',
-      'mvn',
-      ...maven,
-      'compile',
-      'dependency:build-classpath',
-    ],
-    // The provider's own tests use the race detector. The same flag lets both share one compilation.
-    go: ['go', '-C', 'agent/go/openfeature', 'build', '-race', '-o', go, './testdata/flagclient'],
-  }
-  await Promise.all(
-    Object.entries(builds).map(async ([name, command]) =>
-      build({ name, needs: [], command: [], build: command }),
-    ),
-  )
-  const libraries = readFileSync(join(java, 'openfeature/target/classpath'), 'utf8')
-  const classpath = `${java}/core/target/classes:${java}/openfeature/target/classes:${libraries}`
-  const commands = {
-    node: [process.execPath, 'build/agent/conformance/flags/flag-client.test.kit.js'],
-    python: [
-      'env',
-      `PYTHONPATH=agent/python/src:${python}`,
-      'python3',
-      '-B',
-      '-Xutf8',
-      'agent/python/flag_client.py',
-    ],
-    java: [
-      'java',
-      '-XX:TieredStopAtLevel=1',
-      '-cp',
-      classpath,
-      'agent/java/openfeature/src/test/java/io/konorkestra/conformance/FlagClient.java',
-    ],
-    go: [go],
-  }
-  return Object.entries(commands).map(([name, command]) => ({ name, needs: [], command }))
-}
-
 interface Provider {
   readonly name: string
   readonly program: ClientProgram
 }
 
-async function evaluate({ program }: Provider, key: string, contexts: readonly object[]): Promise<string[]> {
-  return (await program.request(`${key} ${JSON.stringify(contexts)}`)).split(' ')
+async function evaluate(
+  { program }: Provider,
+  key: string,
+  contexts: readonly object[],
+  command = 'evaluate',
+): Promise<string[]> {
+  return (await program.request(`${command} ${key} ${JSON.stringify(contexts)}`)).split(' ')
 }
 
-/** The last provider is Go's, which runs flagd's own code. */
+/** flagd's own resolver, in Go's client, gives the expected results. */
 async function checkRules(t: ExecutionContext, cluster: CrashCluster, providers: readonly Provider[]) {
   const cases = [...RULE_CASES, ...OPERAND_CASES]
   const entries = Object.fromEntries(cases.map(({ key, entry }) => [key, entry]))
@@ -101,11 +50,14 @@ async function checkRules(t: ExecutionContext, cluster: CrashCluster, providers:
   writeFileSync(file, manifest('ConfigSet', { path: `/${GROUP}` }, { entries }))
   const applied = await cluster.konor('apply', '-f', file, '--wait')
   t.is(applied.code, 0, applied.stderr)
+  const go = providers.find(({ name }) => name === 'go')
+  assert(go !== undefined)
   const differences: string[] = []
   for (const { key, entry, contexts } of cases) {
     const results = await Promise.all(providers.map(provider => evaluate(provider, key, contexts)))
     const known = RULE_CASES.find(one => one.key === key)
-    const expected = known === undefined ? (results.at(-1) ?? []) : [known.expected]
+    const expected =
+      known === undefined ? await evaluate(go, key, contexts, 'evaluate-flagd') : [known.expected]
     if (known === undefined) t.true(new Set(expected).size > 1, `${key} depends on its operands`)
     else results.push([await evaluateWithCli(cluster, key, contexts[0])])
     for (const [index, variants] of results.entries()) {
@@ -135,7 +87,7 @@ declare(
   'four languages agree with flagd on rules, and on 1,000 users while a rollout raises a flag',
   async t => {
     t.timeout(10 * 60_000)
-    const languages = await buildClients(tempDir(t))
+    const languages = await buildFlagClients(tempDir(t))
     const groups = [{ name: GROUP, uses: 'gradual', with: { waves: [1, '50%', '100%'], bake: '1s' } }]
     const cluster = await CrashCluster.start(t, { groups, nodes: languages.length, processesPerNode: 0 })
     const programs = await Promise.all(

@@ -55,11 +55,23 @@ const TABLE: readonly (readonly [JsonValue, Context, string])[] = [
   [{ '>': [a, 18] }, { a: 'many' }, 'false'],
   [{ '==': [a, 18] }, { a: '18' }, 'true'],
   [{ in: [a, ['17', '18']] }, { a: 18 }, 'true'],
+  [{ in: [a, [17, 18]] }, { a: '18' }, 'false'],
+  [{ in: [a, ['1', 'true']] }, { a: true }, 'false'],
+  [{ in: [a, ['de', 'fr']] }, { a: 0 }, 'true'],
+  [{ in: [a, ['de', 'fr']] }, { a: ['de'] }, 'false'],
+  [{ in: [a, ['de', 'fr']] }, { a: 'constructor' }, 'false'],
+  [{ in: [a, ['de', b]] }, { a: 'fr', b: 'fr' }, 'true'],
+  [{ in: [a, 'de fr'] }, { a: 'e f' }, 'true'],
+  [{ in: [a, []] }, { a: 0 }, 'false'],
+  [{ in: [{ '/': [a, a] }, ['NaN']] }, { a: 0 }, 'false'],
+  [{ in: [{ '*': [a, -1] }, ['0']] }, { a: 0 }, 'true'],
+  [{ some: [[{ in: ['x', ['y']] }], { '==': [{ var: 'in.1.0' }, 'y'] }] }, {}, 'true'],
   [is({ cat: [a, '-', b] }, '1000000000000000000000-2'), { a: 1e21, b: 2 }, 'true'],
   [is({ cat: ['x', a] }, 'xtrue'), { a: true }, FAILS],
   [is({ substr: [a, 1, 1] }, 'b'), { a: '🙂bc' }, 'true'],
   [{ some: [a, { '==': [item, b] }] }, { a: ['x', 'y'], b: 'y' }, 'true'],
   [{ sem_ver: [a, '^', '1.0.0'] }, { a: 'V1.2' }, 'true'],
+  [{ '<': [1.7e9, { var: '$flagd.timestamp' }, 1e10] }, { $flagd: 'replaced' }, 'true'],
   [{ var: 'a' }, { a: 'unknown' }, 'GENERAL'],
 ]
 
@@ -86,6 +98,16 @@ const PAIRS = OPERANDS.flatMap(first =>
   OPERANDS.map(second => JSON.parse(JSON.stringify({ a: first, b: second })) as Context),
 )
 
+/** A provider turns a list of texts into a set, and must leave the other lists alone. */
+const LISTS: readonly JsonValue[] = [
+  ['a', 'true', '🙂é', ''],
+  ['01', '2.5', '-2', '1e21'],
+  ['-0', '1_0', 'Inf', 'NaN'],
+  ['a', 1, true, null],
+  ['a', ['1', '3']],
+  ['a', b],
+]
+
 /** The bucket of a result shows any difference in it. */
 const asText = (rule: JsonValue): JsonValue => bucketOf({ cat: [rule] })
 const joined = (list: JsonValue): JsonValue =>
@@ -93,12 +115,15 @@ const joined = (list: JsonValue): JsonValue =>
 const each = (operators: string, ...args: JsonValue[]): JsonValue[] =>
   operators.split(' ').map(operator => ({ [operator]: args }))
 
-/** Every operator with every pair of operands. The Go provider runs flagd's own code, so it gives the results. */
+/** Every operator with every pair of operands. flagd's own resolver gives the results. */
 export const OPERAND_CASES = [
   ...each('== != === !== < <= > >= in starts_with ends_with and or', a, b),
   ...each('< <=', a, b, 2),
   ...each('! !!', a),
   { '!!': a },
+  ...LISTS.map(list => ({ in: [a, list] })),
+  { some: [a, { in: [item, ['a', '1']] }] },
+  { some: [[1], { in: [b, ['a', '1']] }] },
   { if: [a, 'true', b, 'false'] },
   { var: ['a.0', b] },
   { var: b },

@@ -1,61 +1,40 @@
 package konorprovider
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"sync"
 
 	"github.com/open-feature/flagd/core/pkg/evaluator"
-	"github.com/open-feature/flagd/core/pkg/logger"
 	"github.com/open-feature/flagd/core/pkg/model"
-	"github.com/open-feature/flagd/core/pkg/store"
 	"github.com/open-feature/go-sdk/openfeature"
-	"go.opentelemetry.io/otel/trace/noop"
 
 	konorkestra "konorkestra/sdk"
 )
 
 const flagKey = "$flag"
 
-// flag is a parsed $flag entry.
+// flag is a compiled $flag entry.
 type flag struct {
 	entry *konorkestra.Map
 	model model.Flag
 	// variants has the SDK's types, whereas the model has those of JSON.
 	variants *konorkestra.Map
-	err      error
+	// rule is nil for a flag without targeting.
+	rule *rule
+	err  error
 }
-
-// resolver is shared, because flagd registers its operators globally. It logs nothing.
-var resolver = sync.OnceValue(func() *evaluator.Resolver {
-	created := evaluator.NewResolver(contextStore{}, logger.NewLogger(nil, false), noop.Tracer{})
-	return &created
-})
 
 const incompatibleLibrary = "this version of github.com/open-feature/flagd/core would select other users: use v0.19.3"
 
 // isCompatible reports whether the library puts a known user into flagd's bucket, which is one of a million.
 // Go selects the highest version that any dependency of the application requires.
 var isCompatible = sync.OnceValue(func() bool {
-	probe := &flag{model: model.Flag{
-		Key: "probe", State: "ENABLED", DefaultVariant: "miss", Variants: map[string]any{"hit": true, "miss": false},
-		Targeting: json.RawMessage(`{"fractional": [["miss", 926320], ["hit", 1], ["miss", 73679]]}`),
-	}}
-	ctx := context.WithValue(context.Background(), flagInContext{}, probe)
-	return resolver().ResolveAsAnyValue(ctx, "", "probe", map[string]any{"targetingKey": "zoë"}).Variant == "hit"
+	probe, _ := compileRule("probe", []byte(`{"fractional": [["miss", 926320], ["hit", 1], ["miss", 73679]]}`))
+	variant, _, _ := probe.variant(map[string]any{"targetingKey": "zoë"})
+	return variant == "hit"
 })
-
-// contextStore gives flagd the flag that the context carries, so an evaluation always matches its snapshot.
-// The resolver calls no other method of the store for a single flag.
-type contextStore struct{ store.IStore }
-
-type flagInContext struct{}
-
-func (contextStore) Get(ctx context.Context, _ string, _ *store.Selector) (model.Flag, model.Metadata, error) {
-	return ctx.Value(flagInContext{}).(*flag).model, model.Metadata{}, nil
-}
 
 func (f *flag) parse(key string, definition any) error {
 	fields, ok := definition.(*konorkestra.Map)
@@ -70,7 +49,6 @@ func (f *flag) parse(key string, definition any) error {
 	if err != nil || json.Unmarshal(text, &f.model) != nil {
 		return errors.New("a field of the definition has the wrong type")
 	}
-	f.model.Key = key
 	if metadata, _ := fields.Get("metadata"); metadata != nil {
 		f.model.Metadata, _ = konorkestra.Plain(metadata).(map[string]any)
 	}
@@ -80,13 +58,14 @@ func (f *flag) parse(key string, definition any) error {
 	if _, found := f.variants.Get(f.model.DefaultVariant); !found && f.model.DefaultVariant != "" {
 		return errors.New("defaultVariant is not one of the variants")
 	}
-	return nil
+	if f.model.Targeting != nil && string(f.model.Targeting) != "{}" {
+		f.rule, err = compileRule(key, f.model.Targeting)
+	}
+	return err
 }
 
 // evaluate returns no variant if the caller's default applies. The metadata is never nil.
-func (f *flag) evaluate(
-	ctx context.Context, attributes map[string]any,
-) (value any, detail openfeature.ProviderResolutionDetail) {
+func (f *flag) evaluate(attributes map[string]any) (value any, detail openfeature.ProviderResolutionDetail) {
 	detail.Reason, detail.FlagMetadata = openfeature.ErrorReason, openfeature.FlagMetadata{}
 	if !isCompatible() {
 		detail.ResolutionError = openfeature.NewGeneralResolutionError(incompatibleLibrary)
@@ -96,23 +75,42 @@ func (f *flag) evaluate(
 		detail.ResolutionError = openfeature.NewParseErrorResolutionError(fmt.Sprintf("invalid flag: %v", f.err))
 		return nil, detail
 	}
-	result := resolver().ResolveAsAnyValue(context.WithValue(ctx, flagInContext{}, f), "", f.model.Key, attributes)
-	detail.FlagMetadata = openfeature.FlagMetadata(result.Metadata)
+	for name, item := range f.model.Metadata {
+		if item != nil {
+			detail.FlagMetadata[name] = item
+		}
+	}
+	if f.model.State == evaluator.Disabled {
+		detail.Reason = openfeature.DisabledReason
+		return nil, detail
+	}
+	variant, reason := f.model.DefaultVariant, openfeature.StaticReason
+	if f.rule != nil {
+		match, isMatch, err := f.rule.variant(attributes)
+		switch {
+		case errors.Is(err, errInvalidContext):
+			detail.ResolutionError = openfeature.NewInvalidContextResolutionError(err.Error())
+			return nil, detail
+		case err != nil:
+			detail.ResolutionError = openfeature.NewParseErrorResolutionError(
+				"the targeting rule failed: it is invalid, or an attribute is missing or has another type")
+			return nil, detail
+		case isMatch:
+			variant, reason = match, openfeature.TargetingMatchReason
+		default:
+			reason = openfeature.DefaultReason
+		}
+	}
+	value, found := f.variants.Get(variant)
 	switch {
-	case result.Error == nil && result.Reason == model.FallbackReason:
+	case variant == "" && reason != openfeature.TargetingMatchReason:
 		detail.Reason = openfeature.DefaultReason
-	case result.Error == nil:
-		detail.Reason, detail.Variant = openfeature.Reason(result.Reason), result.Variant
-		value, _ = f.variants.Get(result.Variant)
-	case result.Error.Error() == model.ParseErrorCode:
-		detail.ResolutionError = openfeature.NewParseErrorResolutionError(
-			"the targeting rule failed: it is invalid, or an attribute is missing or has another type")
-	case result.Error.Error() == model.TypeMismatchErrorCode:
-		detail.ResolutionError = openfeature.NewTypeMismatchResolutionError("the variant has no value")
-	case result.Error.Error() == model.GeneralErrorCode:
+	case !found:
 		detail.ResolutionError = openfeature.NewGeneralResolutionError("the targeting rule returned no known variant")
+	case value == nil:
+		detail.ResolutionError = openfeature.NewTypeMismatchResolutionError("the variant has no value")
 	default:
-		detail.ResolutionError = openfeature.NewInvalidContextResolutionError("the context is not valid JSON")
+		detail.Reason, detail.Variant = reason, variant
 	}
 	return value, detail
 }

@@ -3,15 +3,14 @@ module konorkestra/openfeature
 go 1.27.0
 
 require (
+	github.com/diegoholiveira/jsonlogic/v3 v3.10.2
 	github.com/open-feature/flagd/core v0.19.3
 	github.com/open-feature/go-sdk v1.21.0
-	go.opentelemetry.io/otel/trace v1.48.0
 	konorkestra/sdk v0.0.0
 )
 
 require (
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
-	github.com/diegoholiveira/jsonlogic/v3 v3.10.2 // indirect
 	github.com/fxamacker/cbor/v2 v2.10.0 // indirect
 	github.com/go-logr/logr v1.4.4 // indirect
 	github.com/go-logr/stdr v1.2.2 // indirect
@@ -27,6 +26,7 @@ require (
 	go.opentelemetry.io/otel v1.48.0 // indirect
 	go.opentelemetry.io/otel/log v1.48.0 // indirect
 	go.opentelemetry.io/otel/metric v1.48.0 // indirect
+	go.opentelemetry.io/otel/trace v1.48.0 // indirect
 	go.uber.org/mock v0.6.0 // indirect
 	go.uber.org/multierr v1.11.0 // indirect
 	go.uber.org/zap v1.28.0 // indirect

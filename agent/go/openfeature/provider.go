@@ -104,30 +104,30 @@ func (p *Provider) Shutdown() {
 
 // BooleanEvaluation implements [openfeature.FeatureProvider].
 func (p *Provider) BooleanEvaluation(
-	ctx context.Context, key string, fallback bool, attributes openfeature.FlattenedContext,
+	_ context.Context, key string, fallback bool, attributes openfeature.FlattenedContext,
 ) openfeature.BoolResolutionDetail {
-	return resolve(ctx, p, key, fallback, attributes, as[bool])
+	return resolve(p, key, fallback, attributes, as[bool])
 }
 
 // StringEvaluation implements [openfeature.FeatureProvider].
 func (p *Provider) StringEvaluation(
-	ctx context.Context, key string, fallback string, attributes openfeature.FlattenedContext,
+	_ context.Context, key string, fallback string, attributes openfeature.FlattenedContext,
 ) openfeature.StringResolutionDetail {
-	return resolve(ctx, p, key, fallback, attributes, as[string])
+	return resolve(p, key, fallback, attributes, as[string])
 }
 
 // IntEvaluation implements [openfeature.FeatureProvider].
 func (p *Provider) IntEvaluation(
-	ctx context.Context, key string, fallback int64, attributes openfeature.FlattenedContext,
+	_ context.Context, key string, fallback int64, attributes openfeature.FlattenedContext,
 ) openfeature.IntResolutionDetail {
-	return resolve(ctx, p, key, fallback, attributes, as[int64])
+	return resolve(p, key, fallback, attributes, as[int64])
 }
 
 // FloatEvaluation implements [openfeature.FeatureProvider].
 func (p *Provider) FloatEvaluation(
-	ctx context.Context, key string, fallback float64, attributes openfeature.FlattenedContext,
+	_ context.Context, key string, fallback float64, attributes openfeature.FlattenedContext,
 ) openfeature.FloatResolutionDetail {
-	return resolve(ctx, p, key, fallback, attributes, func(value any) (float64, bool) {
+	return resolve(p, key, fallback, attributes, func(value any) (float64, bool) {
 		if integer, ok := value.(int64); ok {
 			return float64(integer), true
 		}
@@ -137,9 +137,9 @@ func (p *Provider) FloatEvaluation(
 
 // ObjectEvaluation returns a map[string]any or a []any, which the caller may modify.
 func (p *Provider) ObjectEvaluation(
-	ctx context.Context, key string, fallback any, attributes openfeature.FlattenedContext,
+	_ context.Context, key string, fallback any, attributes openfeature.FlattenedContext,
 ) openfeature.InterfaceResolutionDetail {
-	return resolve(ctx, p, key, fallback, attributes, func(value any) (any, bool) {
+	return resolve(p, key, fallback, attributes, func(value any) (any, bool) {
 		switch value.(type) {
 		case *konorkestra.Map, []any:
 			return konorkestra.Plain(value), true
@@ -154,7 +154,7 @@ func as[T any](value any) (T, bool) {
 }
 
 func resolve[T any](
-	ctx context.Context, p *Provider, key string, fallback T, attributes openfeature.FlattenedContext,
+	p *Provider, key string, fallback T, attributes openfeature.FlattenedContext,
 	convert func(any) (T, bool),
 ) openfeature.GenericResolutionDetail[T] {
 	result := openfeature.GenericResolutionDetail[T]{Value: fallback}
@@ -173,7 +173,7 @@ func resolve[T any](
 	result.Reason, result.FlagMetadata = openfeature.StaticReason, openfeature.FlagMetadata{}
 	flag := p.flagOf(key, value)
 	if flag != nil {
-		value, result.ProviderResolutionDetail = flag.evaluate(ctx, attributes)
+		value, result.ProviderResolutionDetail = flag.evaluate(attributes)
 	}
 	result.FlagMetadata["revision"] = snapshot.Revision()
 	if flag != nil && result.Variant == "" {

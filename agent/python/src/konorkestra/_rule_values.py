@@ -18,11 +18,11 @@ class RuleError(Exception):
 
 def plain(value: Any) -> Any:
     """Returns an attribute as flagd receives it in JSON."""
-    if value is None or isinstance(value, bool):
-        return value
     if isinstance(value, str):
         return str.__str__(value)
-    if isinstance(value, int | float | Decimal):
+    if value is None or isinstance(value, bool):
+        return value
+    if isinstance(value, (int, float, Decimal)):
         return float(value)
     if isinstance(value, Mapping):
         return {key: plain(item) for key, item in value.items()}
@@ -83,6 +83,6 @@ def is_less(a: object, b: object) -> bool:
 def _comparable(value: object) -> float:
     """Converts an operand of a comparison. NaN makes the comparison false."""
     if not isinstance(value, str):
-        return float(value or 0) if value is None or isinstance(value, bool | float) else math.nan
+        return float(value or 0) if value is None or isinstance(value, (bool, float)) else math.nan
     number = parse_number(value, math.nan) if value.strip(SPACE) else 0.0
     return math.nan if math.isinf(number) and re.search(r"\d", value) else number

@@ -1,5 +1,5 @@
 """
-Evaluates JsonLogic with the results of flagd, and raises `RuleError` where flagd fails.
+Compiles JsonLogic. An evaluation has the result of flagd, and raises `RuleError` where flagd fails.
 
 The JsonLogic engine of flagd's Python library converts types differently. `agent/conformance/flags` compares all
 languages with flagd.
@@ -7,7 +7,7 @@ languages with flagd.
 
 import math
 import operator
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from functools import reduce
 from typing import Any, NamedTuple
 
@@ -24,35 +24,71 @@ from ._rule_values import (
     text_of,
 )
 
+type Library = Mapping[str, Callable[..., Any]]
+"""The operators that flagd's library computes. They take the data, and then the evaluated arguments."""
+
+type Evaluator = Callable[[Scope], Any]
+
 
 class Scope(NamedTuple):
     data: Any
-    library: Mapping[str, Callable[..., Any]]
-    """The operators that flagd's library computes. They take the data, and then the evaluated arguments."""
     outer: tuple[Any, ...] = ()
     """The data around `filter`, `all`, `none` and `some`, outermost first. It takes precedence over the item."""
 
 
-def evaluate_rule(rule: Any, scope: Scope) -> Any:
-    """The rule and the data must be results of `plain`."""
-    if isinstance(rule, list):
-        return [evaluate_rule(item, scope) for item in rule]
+class _Rule(NamedTuple):
+    source: Any
+    evaluate: Evaluator
+
+
+def compile_rule(rule: Any, library: Library) -> Evaluator:
+    """The rule and the data must be results of `plain`. A malformed part fails only the evaluations that reach it."""
+    if isinstance(rule, list) and not _is_constant(rule):
+        items = [compile_rule(item, library) for item in rule]
+        return lambda scope: [item(scope) for item in items]
     if not isinstance(rule, dict) or len(rule) != 1:
-        return rule
+        return lambda _: rule
     [(name, given)] = rule.items()
-    if name == "var":
-        return _variable(given, scope)
-    if name in _FORMS:
-        return _FORMS[name](scope, *list_of(given))
-    operation = _OPERATIONS.get(name) or scope.library.get(name)
-    if operation is None:
-        raise RuleError("unknown operator")
-    args = evaluate_rule(given, scope)
-    return operation(scope.data, *(args if isinstance(args, list) else [args]))
+    match name, given:
+        case "var", _:
+            return _variable(given, compile_rule(given, library))
+        case "in", [operand, list(texts)] if all(isinstance(text, str) for text in texts):
+            return _membership(compile_rule(operand, library), texts)
+        case _, list() if name in _FORMS:
+            form, rules = _FORMS[name], [_Rule(item, compile_rule(item, library)) for item in given]
+            return lambda scope: form(scope, *rules)
+        case _ if name in _FORMS:
+            return lambda _: mismatch("a list", given)
+    return _call(_OPERATIONS.get(name) or library.get(name), compile_rule(given, library))
 
 
-def _variable(given: Any, scope: Scope) -> Any:
-    return _first_in((*(() if _is_item_path(given) else scope.outer), scope.data), evaluate_rule(given, scope))
+def _is_constant(rule: Any) -> bool:
+    return all(map(_is_constant, rule)) if isinstance(rule, list) else not isinstance(rule, dict)
+
+
+def _call(operation: Callable[..., Any] | None, arguments: Evaluator) -> Evaluator:
+    def evaluate(scope: Scope) -> Any:
+        if operation is None:
+            raise RuleError("unknown operator")
+        args = arguments(scope)
+        return operation(scope.data, *args) if isinstance(args, list) else operation(scope.data, args)
+
+    return evaluate
+
+
+def _membership(operand: Evaluator, texts: list[str]) -> Evaluator:
+    """`in` for a constant list of texts. A number matches each text that converts to it."""
+    members = {*texts, *map(number_of, texts)}
+    return lambda scope: isinstance(value := operand(scope), (str, float)) and value in members
+
+
+def _variable(given: Any, path: Evaluator) -> Evaluator:
+    if not isinstance(given, str):
+        return lambda scope: _first_in((*scope.outer, scope.data), path(scope))
+    steps = [step for step in given.split(".") if step]
+    if _is_item_path(given):
+        return lambda scope: _follow(steps, scope.data)
+    return lambda scope: _first_in((*scope.outer, scope.data), given) if scope.outer else _follow(steps, scope.data)
 
 
 def _is_item_path(path: Any) -> bool:
@@ -68,36 +104,41 @@ def _look_up(given: Any, value: Any) -> Any:
     if given is None:
         return None if isinstance(value, list | dict) else value
     args = (given or [""]) if isinstance(given, list) else [text_of(given)]
-    for step in filter(None, args[0].split(".") if isinstance(args[0], str) else mismatch("text", args[0])):
+    found = _follow(filter(None, args[0].split(".") if isinstance(args[0], str) else mismatch("text", args[0])), value)
+    return args[1] if found is None and len(args) == 2 else found
+
+
+def _follow(steps: Iterable[str], value: Any) -> Any:
+    for step in steps:
         if isinstance(value, list):
             index = parse_number(step, -1)
             value = value[int(index)] if 0 <= index < len(value) else None
         else:
             value = value.get(step) if isinstance(value, dict) else None
-    return args[1] if value is None and len(args) == 2 else value
+    return value
 
 
-def _if(scope: Scope, *rules: Any) -> Any:
-    for condition, result in zip(rules[::2], rules[1::2], strict=False):
-        if evaluate_rule(condition, scope):
-            return evaluate_rule(result, scope)
-    return evaluate_rule(rules[-1], scope) if len(rules) % 2 else None
+def _if(scope: Scope, *rules: _Rule) -> Any:
+    for at in range(1, len(rules), 2):
+        if rules[at - 1].evaluate(scope):
+            return rules[at].evaluate(scope)
+    return rules[-1].evaluate(scope) if len(rules) % 2 else None
 
 
-def _first_that_is(wanted: bool, scope: Scope, rules: tuple[Any, ...]) -> Any:
+def _first_that_is(wanted: bool, scope: Scope, rules: tuple[_Rule, ...]) -> Any:
     value = None
     for rule in rules:
-        value = evaluate_rule(rule, scope)
+        value = rule.evaluate(scope)
         if bool(value) == wanted:
             break
     return value
 
 
-def _subject(scope: Scope, items: Any, otherwise: Any = None) -> Any:
+def _subject(scope: Scope, items: _Rule, otherwise: Any = None) -> Any:
     """flagd does not evaluate the items of a list that is written in the rule."""
-    found = _constant_of(items, scope)
-    if found is None and isinstance(items, dict):
-        found = evaluate_rule(items, scope)
+    found = _constant_of(items.source, scope)
+    if found is None and isinstance(items.source, dict):
+        found = items.evaluate(scope)
         return otherwise if found is None else found
     return found if isinstance(found, list) else otherwise
 
@@ -110,29 +151,30 @@ def _constant_of(rule: Any, scope: Scope) -> Any:
     return None if isinstance(path, dict) or _is_item_path(path) else _first_in(scope.outer, path)
 
 
-def _evaluate_step(rule: Any, scope: Scope) -> Any:
+def _evaluate_step(rule: _Rule, scope: Scope) -> Any:
     """Evaluates the condition of `all`, `none` or `some`, or the step of `reduce`."""
-    if not isinstance(rule, dict) or isinstance(_constant_of(rule, scope), bool | float | str):
+    if not isinstance(rule.source, dict) or isinstance(_constant_of(rule.source, scope), bool | float | str):
         raise RuleError("expected a rule for each item, found a constant")
-    return evaluate_rule(rule, scope)
+    return rule.evaluate(scope)
 
 
-def _matcher(scope: Scope, rule: Any, evaluate: Callable[[Any, Scope], Any] = _evaluate_step) -> Callable[[Any], Any]:
-    return lambda item: evaluate(rule, Scope(item, scope.library, (*scope.outer, scope.data)))
+def _matcher(scope: Scope, rule: _Rule, *, is_step: bool = True) -> Callable[[Any], Any]:
+    outer = (*scope.outer, scope.data)
+    return lambda item: _evaluate_step(rule, Scope(item, outer)) if is_step else rule.evaluate(Scope(item, outer))
 
 
-def _all(scope: Scope, items: Any, rule: Any) -> bool:
+def _all(scope: Scope, items: _Rule, rule: _Rule) -> bool:
     found = _subject(scope, items)
     return bool(found) and all(map(_matcher(scope, rule), list_of(found)))
 
 
-def _some(scope: Scope, items: Any, rule: Any) -> bool:
+def _some(scope: Scope, items: _Rule, rule: _Rule) -> bool:
     return any(map(_matcher(scope, rule), list_of(_subject(scope, items) or [])))
 
 
-def _reduce(scope: Scope, items: Any, rule: Any, start: Any) -> Any:
+def _reduce(scope: Scope, items: _Rule, rule: _Rule, start: _Rule) -> Any:
     """The accumulator keeps the type of its initial value."""
-    accumulator = evaluate_rule(start, scope)
+    accumulator = start.evaluate(scope)
     conversions: dict[type, Callable[[Any], Any]] = {bool: bool, float: number_of, str: text_of}
     convert = conversions.get(type(accumulator)) or mismatch("a boolean, a number or text", accumulator)
     found = _subject(scope, items)
@@ -151,10 +193,10 @@ _FORMS: dict[str, Any] = {
     "and": lambda scope, *rules: _first_that_is(False, scope, rules),
     "or": lambda scope, *rules: _first_that_is(True, scope, rules),
     "map": lambda scope, items, rule: [
-        evaluate_rule(rule, scope._replace(data=item)) for item in list_of(_subject(scope, items, []))
+        rule.evaluate(scope._replace(data=item)) for item in list_of(_subject(scope, items, []))
     ],
     "filter": lambda scope, items, rule: list(
-        filter(_matcher(scope, rule, evaluate_rule), list_of(_subject(scope, items, [])))
+        filter(_matcher(scope, rule, is_step=False), list_of(_subject(scope, items, [])))
     ),
     "all": _all,
     "some": _some,

@@ -13,6 +13,7 @@ import static io.konorkestra.openfeature.RuleValues.textOf;
 import static io.konorkestra.openfeature.RuleValues.trimmed;
 
 import dev.openfeature.sdk.exceptions.ParseError;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +32,12 @@ import java.util.stream.Stream;
 record RuleScope(Object data, RuleScope outer) {
   /** The rule and the data must be results of {@link RuleValues#plain}. */
   Object evaluate(Object rule) {
-    if (rule instanceof List<?> list) return list.stream().map(this::evaluate).toList();
+    if (rule instanceof String || rule instanceof TextList) return rule;
+    if (rule instanceof List<?> list) {
+      List<Object> values = new ArrayList<>(list.size());
+      for (Object item : list) values.add(evaluate(item));
+      return values;
+    }
     if (!(rule instanceof Map<?, ?> map) || map.size() != 1) return rule;
     String operator = String.valueOf(map.keySet().iterator().next());
     Object given = map.get(operator);
@@ -203,6 +209,7 @@ record RuleScope(Object data, RuleScope outer) {
   }
 
   private static boolean contains(Object within, Object value) {
+    if (within instanceof TextList texts) return texts.matches(value);
     if (!(within instanceof String text))
       return within instanceof List<?> list && list.stream().anyMatch(item -> matches(item, value));
     if (value instanceof String part) return text.contains(part);

@@ -18,7 +18,7 @@ final class Targeting {
   private final Object rule;
 
   Targeting(Map<?, ?> rule) {
-    this.rule = RuleValues.plain(rule);
+    this.rule = TextList.indexed(RuleValues.plain(rule));
   }
 
   /** Returns the variant's name, or null if nothing matches. */

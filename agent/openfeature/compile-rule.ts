@@ -3,6 +3,7 @@ import {
   isEqual,
   isFields,
   isLess,
+  isTextList,
   isTruthy,
   requireList,
   mismatch,
@@ -21,30 +22,75 @@ export interface Scope {
   readonly data: unknown
   /** The data around `filter`, `all`, `none` and `some`, outermost first. It takes precedence over the item. */
   readonly outer: readonly unknown[]
-  /** The operators that flagd's library computes. */
-  readonly library: ReadonlyMap<string, Operation>
+}
+
+/** The operators that flagd's library computes. */
+export type Library = ReadonlyMap<string, Operation>
+
+export interface Rule {
+  readonly source: unknown
+  readonly evaluate: (scope: Scope) => unknown
 }
 
 /**
- * Evaluates JsonLogic with the results of flagd, and throws `RuleError` where flagd fails. The JsonLogic engine of
+ * Compiles JsonLogic. An evaluation has the result of flagd, and throws `RuleError` where flagd fails. The engine of
  * flagd's Node.js library converts types differently. `agent/conformance/flags` compares all languages with flagd.
  */
-export function evaluateRule(rule: unknown, scope: Scope): unknown {
-  if (Array.isArray(rule)) return rule.map(item => evaluateRule(item, scope))
-  const [entry, another] = isFields(rule) ? Object.entries(rule) : []
-  if (entry === undefined || another !== undefined) return toJsonValue(rule)
-  const [operator, given] = entry
-  if (operator === 'var') return variable(given, scope)
-  const form = SPECIAL_FORMS.get(operator)
-  if (form !== undefined) return form(requireList(given), scope)
-  const operation = OPERATIONS.get(operator) ?? scope.library.get(operator)
-  if (operation === undefined) throw new RuleError('unknown operator')
-  const args = evaluateRule(given, scope)
-  return operation(Array.isArray(args) ? args : [args], scope.data)
+export function compileRule(source: unknown, library: Library): Rule {
+  return { source, evaluate: evaluatorOf(source, library) }
 }
 
-function variable(given: unknown, scope: Scope): unknown {
-  return firstIn(isItemPath(given) ? [scope.data] : [...scope.outer, scope.data], evaluateRule(given, scope))
+/** A malformed part fails only the evaluations that reach it. */
+function evaluatorOf(rule: unknown, library: Library): Rule['evaluate'] {
+  if (Array.isArray(rule) && !isConstant(rule)) {
+    const items = rule.map(item => evaluatorOf(item, library))
+    return scope => items.map(item => item(scope))
+  }
+  const [entry, another] = isFields(rule) ? Object.entries(rule) : []
+  if (entry === undefined || another !== undefined) {
+    const constant = toJsonValue(rule)
+    return () => constant
+  }
+  const [operator, given] = entry
+  if (operator === 'var') return variable(given, evaluatorOf(given, library))
+  if (operator === 'in' && Array.isArray(given) && given.length === 2 && isTextList(given[1]))
+    return membership(evaluatorOf(given[0], library), given[1])
+  const form = SPECIAL_FORMS.get(operator)
+  if (form !== undefined) {
+    if (!Array.isArray(given)) return () => mismatch('a list', given)
+    const rules = given.map(item => compileRule(item, library))
+    return scope => form(rules, scope)
+  }
+  const operation = OPERATIONS.get(operator) ?? library.get(operator)
+  const evaluateArgs = evaluatorOf(given, library)
+  return scope => {
+    if (operation === undefined) throw new RuleError('unknown operator')
+    const args = evaluateArgs(scope)
+    return operation(Array.isArray(args) ? args : [args], scope.data)
+  }
+}
+
+function isConstant(rule: unknown): boolean {
+  return Array.isArray(rule) ? rule.every(isConstant) : !isFields(rule)
+}
+
+/** An omitted argument is null. */
+function evaluateRule(rule: Rule | undefined, scope: Scope): unknown {
+  return rule === undefined ? null : rule.evaluate(scope)
+}
+
+/** `contains` for a constant list of texts. A number matches each text that converts to it. */
+function membership(operand: Rule['evaluate'], texts: readonly string[]): Rule['evaluate'] {
+  const members = new Set<unknown>([...texts, ...texts.map(coerceToNumber)])
+  members.delete(NaN)
+  return scope => members.has(operand(scope))
+}
+
+function variable(given: unknown, path: Rule['evaluate']): Rule['evaluate'] {
+  if (typeof given !== 'string') return scope => firstIn([...scope.outer, scope.data], path(scope))
+  const steps = given.split('.')
+  if (isItemPath(given)) return ({ data }) => follow(steps, data)
+  return ({ data, outer }) => (outer.length > 0 ? firstIn(outer, given) : null) ?? follow(steps, data)
 }
 
 function isItemPath(path: unknown): boolean {
@@ -59,16 +105,21 @@ function lookUp(given: unknown, data: unknown): unknown {
   if (given === null) return typeof data === 'object' ? null : data
   const args: readonly unknown[] = Array.isArray(given) ? given : [coerceToText(given)]
   const [path = ''] = args
+  const steps = typeof path === 'string' ? path.split('.') : mismatch('text', path)
+  return follow(steps, data) ?? (args.length === 2 ? args[1] : null)
+}
+
+function follow(steps: readonly string[], data: unknown): unknown {
   let value = data
-  for (const step of typeof path === 'string' ? path.split('.') : mismatch('text', path)) {
+  for (const step of steps) {
     if (step === '') continue
     if (Array.isArray(value)) value = value[Math.trunc(parseNumber(step) ?? -1)]
     else value = isFields(value) && Object.hasOwn(value, step) ? value[step] : null
   }
-  return toJsonValue(value) ?? (args.length === 2 ? args[1] : null)
+  return toJsonValue(value)
 }
 
-type SpecialForm = (rules: readonly unknown[], scope: Scope) => unknown
+type SpecialForm = (rules: readonly Rule[], scope: Scope) => unknown
 
 /** These operators decide which of their arguments to evaluate. */
 const SPECIAL_FORMS: ReadonlyMap<string, SpecialForm> = new Map(
@@ -94,7 +145,7 @@ const SPECIAL_FORMS: ReadonlyMap<string, SpecialForm> = new Map(
   }),
 )
 
-function shortCircuit(wanted: boolean, rules: readonly unknown[], scope: Scope): unknown {
+function shortCircuit(wanted: boolean, rules: readonly Rule[], scope: Scope): unknown {
   let value: unknown = null
   for (const rule of rules) {
     value = evaluateRule(rule, scope)
@@ -104,11 +155,12 @@ function shortCircuit(wanted: boolean, rules: readonly unknown[], scope: Scope):
 }
 
 /** flagd does not evaluate the items of a list that is written in the rule. */
-function subject(list: unknown, scope: Scope): unknown {
+function subject(rule: Rule | undefined, scope: Scope): unknown {
+  const list = rule?.source
   if (Array.isArray(list)) return list
   if (!isFields(list)) return null
   const constant = constantOf(list, scope)
-  if (constant === null) return evaluateRule(list, scope)
+  if (constant === null) return evaluateRule(rule, scope)
   return Array.isArray(constant) ? constant : null
 }
 
@@ -118,24 +170,24 @@ function constantOf({ var: path }: Fields, { outer }: Scope): unknown {
 }
 
 /** Evaluates the condition of `all`, `none` or `some`, or the step of `reduce`. */
-function evaluateStep(rule: unknown, scope: Scope): unknown {
-  if (!isFields(rule) || typeof constantOf(rule, scope) !== 'object')
+function evaluateStep(rule: Rule | undefined, scope: Scope): unknown {
+  if (!isFields(rule?.source) || typeof constantOf(rule.source, scope) !== 'object')
     throw new RuleError('expected a rule for each item, found a constant')
   return evaluateRule(rule, scope)
 }
 
-function itemsOf(list: unknown, scope: Scope): readonly unknown[] {
+function itemsOf(list: Rule | undefined, scope: Scope): readonly unknown[] {
   const items = subject(list, scope)
   return isTruthy(items) ? requireList(items) : []
 }
 
-function matcher(rule: unknown, scope: Scope, evaluate = evaluateStep): (item: unknown) => boolean {
+function matcher(rule: Rule | undefined, scope: Scope, evaluate = evaluateStep): (item: unknown) => boolean {
   const outer = [...scope.outer, scope.data]
-  return data => isTruthy(evaluate(rule, { ...scope, outer, data }))
+  return data => isTruthy(evaluate(rule, { outer, data }))
 }
 
 /** The accumulator keeps the type of its initial value. */
-function reduce([list, rule, start]: readonly unknown[], scope: Scope): unknown {
+function reduce([list, rule, start]: readonly Rule[], scope: Scope): unknown {
   const initial = evaluateRule(start, scope)
   if (typeof initial === 'object') return mismatch('a boolean, a number or text', initial)
   const convert =
