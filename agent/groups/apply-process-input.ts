@@ -273,7 +273,8 @@ function leaveBake(draft: Draft, gone: Registration, withLastGone: (bake: Bake) 
 
 export function changeBake(draft: Draft, update: (bake: Bake) => Bake): void {
   const { bake } = draft.state
-  if (bake !== null) change(draft, { bake: update(bake) })
+  const next = bake && update(bake)
+  if (next !== bake) change(draft, { bake: next })
 }
 
 function withdraw(draft: Draft, registration: Registration, end: typeof withInstanceDisconnected): void {

@@ -236,6 +236,14 @@ export function withLiveness(bake: Bake, polled: ReadonlyMap<string, Liveness>, 
   return next
 }
 
+/** Returns when the next process will have been up for the whole bake, or infinity if none is baking. */
+export function nextUptimeEndMs({ processes, rules }: Bake): number {
+  const ends = [...processes.values()].flatMap(({ run }) =>
+    run.is === 'baking' ? run.upSinceMs + rules.bakeMs : [],
+  )
+  return Math.min(Infinity, ...ends)
+}
+
 function resumeRun(run: Run, now: Now): Run {
   return run.is === 'unhealthy' ? { is: 'baking', upSinceMs: now.monotonicMs - run.upMs } : run
 }

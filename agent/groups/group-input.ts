@@ -80,7 +80,7 @@ export type GroupInput =
   /** `isBehind`: the agent withheld the candidate from this instance, so its exit is no evidence against that. */
   | { readonly type: 'BYE'; readonly registration: Registration; readonly isBehind?: boolean }
   | { readonly type: 'DISCONNECTED'; readonly registration: Registration; readonly isBehind?: boolean }
-  /** Arrives every second during a bake with `watchRequests`. It omits the processes that are not polled. */
+  /** Arrives at each poll during a bake with `watchRequests`. It omits the processes that are not polled. */
   | { readonly type: 'POLLED'; readonly processes: ReadonlyMap<string, Liveness> }
   | { readonly type: 'DISK_RECOVERED' }
   /** The processes that wait for the active candidate until the disk lists them. */

@@ -451,3 +451,41 @@ test('counts that end together with a change have stopped, and those that end by
   shop.serve(2)
   t.is(haveStopped(), undefined)
 })
+
+/** Starts a bake of ten minutes, 400 ms into a second, with one process that counts no requests. */
+function startQuietBake() {
+  const node = startNode()
+  node.shop.leave()
+  const plain = node.join('plain', '1', false)
+  node.clock.advanceBy(10_400)
+  node.offer(2, { bakeMs: 600_000, isAcknowledged: false })
+  plain.acknowledge()
+  return node
+}
+
+test('a bake without counting processes skips its polls, and ends at the first second after its time', t => {
+  const { clock, runtime, status } = startQuietBake()
+  const dispatch = runtime.dispatch.bind(runtime)
+  let steps = 0
+  runtime.dispatch = input => {
+    steps++
+    dispatch(input)
+  }
+  clock.advanceBy(600_599)
+  t.is(status(), 'baking')
+  clock.advanceBy(1)
+  t.is(status(), 'baked')
+  clock.advanceBy(600_000)
+  t.true(steps < 20, `${steps} steps`)
+  t.is(clock.pending, 0)
+})
+
+test('a counting process that joins a quiet bake is polled each second, and fails it by hanging', t => {
+  const { clock, join, status } = startQuietBake()
+  clock.advanceBy(100_000)
+  const late = join('late')
+  late.serve(5)
+  t.is(late.events.length, 5)
+  clock.advanceBy((HUNG_AFTER_POLLS + 1) * 1_000)
+  t.regex(status(), /late hung during the bake/)
+})

@@ -6,12 +6,13 @@ import {
 } from '../../actors/domain/request-counts.ts'
 import type { NodeRequests } from '../../actors/domain/request-reports.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
-import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { type ActiveGeneration, sameGeneration } from '../store/group-record.ts'
-import { HUNG_AFTER_POLLS } from './bake.ts'
+import { HUNG_AFTER_POLLS, nextUptimeEndMs } from './bake.ts'
 import type { GroupInput, Liveness } from './group-input.ts'
 import type { GroupEvent, Registration } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState, instanceKey, isUnlisted } from './group-state.ts'
+import { PollTimer, secondOf } from './poll-timer.ts'
 import { RequestHistory } from './request-history.ts'
 import { RegressionWatch } from './regression-watch.ts'
 import { restartingProcesses } from './restart-turns.ts'
@@ -20,7 +21,6 @@ import { RouteWatch } from './route-watch.ts'
 import { TrafficMeter } from './traffic-meter.ts'
 import { WorkHistory } from './work-history.ts'
 
-const POLL_MS = 1_000
 /** An instance is silent after this many polls without counts. */
 const SILENT_AFTER_POLLS = 3
 /** Longer than a restart of a program whose metrics a client scrapes. */
@@ -76,6 +76,7 @@ export class RequestWatch {
   readonly #host: WatchedGroup
   readonly #clock: Clock
   readonly #regressions: RegressionWatch
+  readonly #timer: PollTimer
   readonly #work = new WorkHistory()
   readonly #instances = new Map<string, PolledInstance>()
   /** When each unanswered poll was sent. */
@@ -89,18 +90,24 @@ export class RequestWatch {
   #returnedMs = -Infinity
   #rolledBack: readonly Revision[] = []
   #status: 'off' | 'on' | 'stopped' = 'off'
-  #cancelTimer: CancelTimer | undefined
 
   constructor(host: WatchedGroup, clock: Clock) {
     this.#host = host
     this.#clock = clock
     this.routes = new RouteWatch(clock)
     this.#regressions = new RegressionWatch(host, clock)
+    this.#timer = new PollTimer(clock, isNewSecond => {
+      const before = host.state
+      if (isNewSecond) this.#poll()
+      this.#schedule()
+      if (isNewSecond && host.state === before) this.#skipQuietPolls()
+    })
   }
 
   /** Called after each step of the group. */
   follow(input: GroupInput): void {
     if (this.#status === 'stopped') return
+    this.#timer.resume()
     const { desire, isFromPeer, record, bake, registrations } = this.#host.state
     const wasOn = this.#status === 'on'
     // Only central knows the group's policy.
@@ -200,7 +207,7 @@ export class RequestWatch {
 
   stop(): void {
     this.#status = 'stopped'
-    this.#cancelTimer?.()
+    this.#timer.stop()
   }
 
   get #second(): number {
@@ -284,16 +291,20 @@ export class RequestWatch {
     this.#host.notify({ event: 'count', group: this.#host.group, routes: true, durations: true }, keys)
   }
 
-  /** Polls at the start of each second, so that an answer covers one bucket of the history. */
   #schedule(): void {
-    if (this.#status !== 'on' || this.#cancelTimer !== undefined) return
-    if (this.#instances.size === 0 && this.#host.state.bake === null) return
-    const nowMs = this.#clock.monotonicMs()
-    this.#cancelTimer = this.#clock.startTimer(Math.ceil(POLL_MS - (nowMs % POLL_MS)), () => {
-      this.#cancelTimer = undefined
-      if (this.#second > secondOf(nowMs)) this.#poll()
-      this.#schedule()
-    })
+    if (this.#status === 'on' && (this.#instances.size > 0 || this.#host.state.bake !== null))
+      this.#timer.start()
+  }
+
+  /**
+   * Called after a poll that changed nothing. If no process counts requests, neither will a later poll, until the
+   * group takes a step or a process completes its uptime.
+   */
+  #skipQuietPolls(): void {
+    const { bake, requests, mitigation, writing } = this.#host.state
+    if (bake === null || this.#instances.size + this.#served.size + requests.length > 0) return
+    // Old faults expire without a timer of their own, and a write suspends the timers of the bake.
+    if (writing === null && !mitigation?.faults.length) this.#timer.skipUntil(nextUptimeEndMs(bake))
   }
 
   #poll(): void {
@@ -421,8 +432,4 @@ export class RequestWatch {
     this.#served.set(process, { history, counts: new StoppedCounts(), meter: new TrafficMeter(), leftMs: 0 })
     return history
   }
-}
-
-function secondOf(monotonicMs: number): number {
-  return Math.floor(monotonicMs / POLL_MS)
 }
