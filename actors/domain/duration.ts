@@ -21,6 +21,7 @@ export const DURATION_PATTERN = `^(${PART}){1,${PARTS_MAX}}$`
 export const ZERO_DURATION_PATTERN = '^(0+(\\.0+)?(ms|[smhd]))+$'
 
 const IS_DURATION = new RegExp(DURATION_PATTERN)
+const EACH_PART = /([0-9.]+)(ms|[smhd])/g
 
 export function isDuration(text: string): boolean {
   return IS_DURATION.test(text)
@@ -29,12 +30,12 @@ export function isDuration(text: string): boolean {
 /** Converts a validated duration to milliseconds. Throws `RangeError` for any other text. */
 export function durationMs(text: string): number {
   if (!isDuration(text)) throw new RangeError(`not a duration: ${text}`)
-  const parts = [...text.matchAll(/([0-9.]+)(ms|[smhd])/g)]
-  // Round, because 1.001 minutes is not a whole number of milliseconds in floating point.
-  return parts.reduce(
-    (sum, [, count, unit = '']) => sum + Math.round(Number(count) * (UNITS_MS[unit] ?? 0)),
-    0,
-  )
+  let sum = 0
+  // `matchAll` would copy the expression at each call, and policies convert their durations at each step.
+  for (let part = EACH_PART.exec(text); part !== null; part = EACH_PART.exec(text))
+    // Round, because 1.001 minutes is not a whole number of milliseconds in floating point.
+    sum += Math.round(Number(part[1]) * (UNITS_MS[part[2] ?? ''] ?? 0))
+  return sum
 }
 
 /** Parses user input to milliseconds. Returns undefined if it is not a duration or exceeds a century. */

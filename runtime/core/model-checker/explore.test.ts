@@ -1,7 +1,7 @@
 import test from 'ava'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
 import { Exploration } from './explore.ts'
-import { RolloutHarness } from './rollout-harness.ts'
+import { type ModelState, offerTo, RolloutHarness } from './rollout-harness.ts'
 import { testGroupsFor } from './test-groups.ts'
 
 for (const role of ['broken', 'young'])
@@ -27,3 +27,15 @@ for (const role of ['broken', 'young'])
       [0, 1],
     )
   })
+
+test('equal steps of a rollout share their result, even if different events led to them', t => {
+  const harness = new RolloutHarness(resolvePolicy({ name: 'mine', uses: 'guarded', with: {} }) ?? t.fail())
+  const start = harness.begin(['n1', 'n2', 'n3'].map(node => ({ node, labels: {} })))
+  const [first = '', second = ''] = start.nodes
+    .filter(one => offerTo(start, one) === 'nothing')
+    .map(one => one.node)
+  const offline = (nodes: readonly string[]): ModelState =>
+    nodes.reduce((state, node) => harness.liveness(state, node, true), start)
+  t.is(offline([first, second]).rollout, offline([second, first]).rollout)
+  t.not(offline([first]).rollout, offline([first, second]).rollout)
+})

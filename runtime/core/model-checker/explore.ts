@@ -1,9 +1,7 @@
-import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Outstanding } from '../../../actors/domain/counts.ts'
 import type { ActorEvent } from '../../../actors/domain/instruction.ts'
 import { waitsForNodes } from '../../../actors/rollout/judge-losses.ts'
-import { policyCounts } from '../../../actors/rollout/wave-evidence.ts'
 import type { ChecksVerdict } from '../../../policies/vocabulary/context.ts'
 import type { StateSketch } from '../contract/verdict-views.ts'
 import type { TestNode } from './test-groups.ts'
@@ -12,12 +10,11 @@ import {
   offerTo,
   type ModelState,
   type ModelNode,
-  policyOf,
   rolloutOf,
   type RolloutHarness,
 } from './rollout-harness.ts'
 import { sketchState } from './state-sketch.ts'
-import { isStepWave } from '../../../actors/domain/cohort.ts'
+import { createStateKeys, type KeyOptions } from './state-key.ts'
 
 /** A state in the search graph, with a link to the trace that reaches it. */
 export interface SearchNode {
@@ -59,11 +56,13 @@ export class Exploration {
   closedCount = 0
   readonly #harness: RolloutHarness
   readonly #options: ExploreOptions
+  readonly #keyOf: (state: ModelState) => string
   readonly #known = new Map<string, SearchNode>()
 
   constructor(stage: RolloutHarness, options: ExploreOptions) {
     this.#harness = stage
     this.#options = options
+    this.#keyOf = createStateKeys(options)
   }
 
   /** Explores one test group. Yields periodically, so that it does not block central's event loop. */
@@ -117,7 +116,7 @@ export class Exploration {
   }
 
   #addState(step: SearchNode, onNew: (state: SearchNode) => void): SearchNode {
-    const key = keyOf(step.model, this.#options)
+    const key = this.#keyOf(step.model)
     const known = this.#known.get(key)
     if (known !== undefined) return known
     this.#known.set(key, step)
@@ -284,79 +283,4 @@ function userMoves(stage: RolloutHarness, play: ModelState): readonly ModelMove[
       control,
       make: now => stage.send(now, { type: control }),
     }))
-}
-
-export interface KeyOptions {
-  /** Length of the longest list in the options. No guard or offer can distinguish more waves. */
-  readonly wavesMax: number
-  /** See `TestGroups`. */
-  readonly keepsLabels: boolean
-}
-
-/**
- * Returns the deduplication key of a state. Symmetry reduction: nodes with the same progress are interchangeable
- * regardless of name and, once chosen, regardless of labels.
- */
-export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): string {
-  const { cohort, roster, stage, activate, paused, committed, excused } = rolloutOf(play)
-  const { counts } = policyCounts(rolloutOf(play)).group
-  const { wave = 0, offered, verdict, calendar, heard, pauseReason, gate, counts: known } = policyOf(play)
-  const { reach, emptyFirstWaves = 0, trouble } = policyOf(play)
-  const isForAll = cohort?.members === null
-  const nodes = play.nodes
-    .map(({ node, labels, counted, ran, mayRestart, isUnstable, role }) => {
-      const isChosen = isForAll || cohort?.members?.includes(node) === true
-      const kind = isForAll || (isChosen && !keepsLabels) ? '' : JSON.stringify(labels)
-      return [
-        counted.progress?.phase,
-        counted.offline,
-        counted.programs,
-        counted.owes,
-        mayRestart,
-        isUnstable,
-        // The role and the progress determine the node's condition.
-        role,
-        excused?.some(one => one.node === node) === true,
-        isChosen,
-        (isStepWave(cohort?.to) || counted.condition?.isYoung) && roster?.passed?.includes(node),
-        ran,
-        kind,
-      ].join()
-    })
-    .sort()
-  return JSON.stringify([
-    play.run.value,
-    play.rollout.value,
-    trouble,
-    nodes,
-    [stage, activate, paused, committed, play.ending, play.isPromoted, isForAll || cohort?.to],
-    [
-      Math.min(wave, wavesMax),
-      wave === emptyFirstWaves + 1,
-      reach,
-      cohort?.plan && [cohort.plan.position, policyOf(play).plan],
-      offered,
-      verdict,
-      calendar?.open,
-      heard,
-      pauseReason,
-    ],
-    // A statechart that handles `FACTS` without `observe` decides on stale counts.
-    isDeepStrictEqual(known, counts) || known,
-    Object.entries(play.deadlines)
-      .map(([id, { behind, laterMs, carried }]) => [id, behind, laterMs, carried])
-      .sort(([a], [b]) => (String(a) < String(b) ? -1 : 1)),
-    play.pendingRequests.toSorted(),
-    roster?.losses.lost,
-    // Whether the next departure leaves the bake running.
-    cohort?.evidence !== undefined && 3 * (cohort.evidence.departures + 1) <= cohort.evidence.added,
-    gate && [
-      roster?.losses.status,
-      roster?.losses.status !== 'clear' && roster?.losses.isMinor,
-      gate.rebakeMs > 0,
-      gate.isRebaking,
-      gate.isTimedOut,
-      gate.deferred.map(({ type, verdict }) => [type, verdict]),
-    ],
-  ])
 }

@@ -22,6 +22,9 @@ import { chooseCohort } from '../leader/waves/choose-cohort.ts'
 import { policyMachines } from '../leader/statecharts.ts'
 import type { StatechartMachine } from '../kernel/machine.ts'
 import type { Snapshot, ActorStep } from '../kernel/step.ts'
+import { Interner } from './interner.ts'
+import { memoize, memoizeSteps } from './memoize.ts'
+import { type ModelDeadline, orderDeadlines } from './order-deadlines.ts'
 import type { TestNode } from './test-groups.ts'
 
 /** A node in the model, with its progress on the candidate. */
@@ -73,39 +76,6 @@ export interface ModelState {
 const GROUP = 'group'
 const REVISION = 2
 
-/**
- * A deadline in the model. Nodes and users can act at any time, so the model has no clock. It tracks a partial order
- * instead, so that no deadline fires before one that must be earlier.
- */
-export interface ModelDeadline {
-  readonly event: ActorEvent
-  /** Used by scenarios, which do track time. */
-  readonly dueMs: number
-  /** Undefined if it depends on a response. */
-  readonly delayMs: number | undefined
-  /** Deadlines that must fire before this one. */
-  readonly behind: readonly string[]
-  /** Offsets from other deadlines, where they are known exactly. */
-  readonly laterMs: Readonly<Record<string, number>>
-  /** How many times `laterMs` was propagated from a fired deadline to the deadlines that it started. */
-  readonly carried: number
-}
-
-/**
- * A short deadline that keeps restarting during a long one would create a new state per round. After this many rounds,
- * either may fire first.
- */
-const CARRIED_MAX = 3
-
-/** The effect of one step on the deadlines. */
-interface Timing {
-  readonly begun: readonly string[]
-  /** Deadlines that the step canceled or restarted, and the one that fired. */
-  readonly ended: ReadonlySet<string>
-  /** The deadline that triggered the step, if any. */
-  readonly firedDeadline: string | undefined
-}
-
 const DIGEST = digestOf('candidate')
 const AT: Stamp = { seq: 1, timeMs: 0, wallMs: 0, fold: FOLD_VERSION }
 const ROLLOUT = rolloutAddress(GROUP, REVISION)
@@ -127,8 +97,12 @@ const BROKEN: NodeCondition = { ...HEALTHY, faults: [{ cause: 'unhealthy', proce
  */
 export class RolloutHarness {
   readonly #policy: ResolvedPolicy
-  readonly #rollout: StatechartMachine
-  readonly #run: StatechartMachine
+  readonly #hasBake: boolean
+  readonly #interner = new Interner()
+  readonly #replaceNode = memoize((nodes: readonly ModelNode[], changed: ModelNode) =>
+    this.#interner.intern(replaceNode(nodes, changed)),
+  )
+  readonly #actors: Actors
 
   /** @param run replaces the policy's statechart, for instrumentation. */
   constructor(policy: ResolvedPolicy, run?: StatechartMachine) {
@@ -136,8 +110,14 @@ export class RolloutHarness {
     const { then: _, ...withoutNext } = policy
     this.#policy = withoutNext
     const machines = policyMachines()
-    this.#rollout = machines.machineOf(machines.newestOf('rollout', FOLD_VERSION))
-    this.#run = run ?? machines.machineOf(policy.chart)
+    const rollout = machines.machineOf(machines.newestOf('rollout', FOLD_VERSION))
+    this.#hasBake = bakeRulesOf(policy.options) !== undefined
+    this.#actors = {
+      // Many states share a snapshot of the rollout. Few share one of the policy.
+      rollout: memoizeSteps(rollout, this.#interner, AT),
+      run: run ?? machines.machineOf(policy.chart),
+      choose: memoize((snapshot, nodes) => this.#interner.intern(chosenEvent(snapshot, nodes))),
+    }
   }
 
   begin(nodes: readonly TestNode[]): ModelState {
@@ -145,7 +125,7 @@ export class RolloutHarness {
     const fixed = { group: GROUP, revision: REVISION, digest: DIGEST, kind: 'apply', job: 'job' }
     const counted = { nodes: nodes.length, offline: 0 }
     const known = nodes.filter(({ programs }) => programs !== 'none').length
-    const started = this.#rollout.start(
+    const started = this.#actors.rollout.start(
       { ...fixed, policy, ...counted, programs: { nodes: known, offline: 0, known } },
       AT,
       ROLLOUT,
@@ -159,7 +139,7 @@ export class RolloutHarness {
       },
       ran: false,
     }))
-    const draft = new Draft(this.#rollout, this.#run, started.snapshot, initialNodes)
+    const draft = new Draft(this.#actors, started.snapshot, initialNodes)
     draft.execute(started.instructions)
     return draft.finish()
   }
@@ -211,12 +191,10 @@ export class RolloutHarness {
   }
 
   liveness(play: ModelState, node: string, offline: boolean): ModelState {
-    const isOffered = (one: ModelNode): boolean =>
-      isTracked(rolloutOf(play)) && offerTo(play, one) !== 'nothing'
-    const nodes = play.nodes.map(one =>
-      one.node === node ? { ...one, isLost: offline && isOffered(one) && !one.ran } : one,
-    )
-    return this.#change({ ...play, nodes }, node, counted => ({ ...counted, offline }))
+    const one = play.nodes.find(({ node: name }) => name === node)
+    const isLost =
+      offline && one?.ran === false && isTracked(rolloutOf(play)) && offerTo(play, one) !== 'nothing'
+    return this.#change(play, node, counted => ({ ...counted, offline }), { isLost })
   }
 
   /** A node's process exits or returns. */
@@ -233,7 +211,9 @@ export class RolloutHarness {
     draft.isPromoted ||=
       event.type === 'PROMOTE' && play.nodes.some(one => one.isUnstable === true || one.role === 'young')
     if (isRefill(play, event.type)) {
-      draft.nodes = play.nodes.map(one => (one.counted.offline ? { ...one, isDismissed: true } : one))
+      draft.nodes = this.#interner.intern(
+        play.nodes.map(one => (one.counted.offline ? { ...one, isDismissed: true } : one)),
+      )
       // As in central, the policy resumes before the selection arrives.
       draft.send(RUN, event)
       draft.send(ROLLOUT, { type: 'REFILL' })
@@ -269,7 +249,7 @@ export class RolloutHarness {
   /** Returns whether the policy handles a control event in its current state. */
   handles(play: ModelState, control: string): boolean {
     try {
-      const { handled, instructions } = this.#run.step(play.run, { type: control }, AT)
+      const { handled, instructions } = this.#actors.run.step(play.run, { type: control }, AT)
       return isRefill(play, control) || (handled && instructions.every(one => one.do !== 'refuse'))
     } catch {
       // The policy handles the event but throws. Running the step reports the error.
@@ -278,27 +258,38 @@ export class RolloutHarness {
   }
 
   #draftOf(play: ModelState): Draft {
-    return new Draft(this.#rollout, this.#run, play.rollout, play.nodes, play)
+    return new Draft(this.#actors, play.rollout, play.nodes, play)
   }
 
-  #change(play: ModelState, name: string, change: (counted: CountedNode) => CountedNode): ModelState {
+  #change(
+    play: ModelState,
+    name: string,
+    change: (counted: CountedNode) => CountedNode,
+    fields?: Pick<ModelNode, 'isLost'>,
+  ): ModelState {
+    const one = play.nodes.find(({ node }) => node === name)
+    if (one === undefined) return play
+    const counted = withCondition(change(one.counted), this.#hasBake)
+    const changed = { ...one, ...fields, counted, ran: one.ran || counted.active === REVISION }
+    const { nodes, event } = this.#replaceNode(play.nodes, this.#interner.intern(changed))
     const draft = this.#draftOf(play)
-    const before = play.nodes.find(({ node }) => node === name)?.counted
-    if (before === undefined) return play
-    const after = withCondition(change(before), bakeRulesOf(this.#policy.options) !== undefined)
-    const ran = after.active === REVISION
-    draft.nodes = play.nodes.map(one =>
-      one.node === name ? { ...one, counted: after, ran: one.ran || ran } : one,
-    )
-    const departure = { isGraceful: false }
-    draft.send(ROLLOUT, {
-      type: 'SUB_CHANGED',
-      node: name,
-      before,
-      after,
-      departure,
-    } as unknown as ActorEvent)
+    draft.nodes = nodes
+    draft.send(ROLLOUT, event)
     return draft.finish()
+  }
+}
+
+/** Returns the nodes after one has changed, and the event that reports the change to the rollout. */
+function replaceNode(
+  nodes: readonly ModelNode[],
+  changed: ModelNode,
+): Pick<ModelState, 'nodes'> & { readonly event: ActorEvent } {
+  const { node, counted: after } = changed
+  const before = nodes.find(one => one.node === node)?.counted
+  const event = { type: 'SUB_CHANGED', node, before, after, departure: { isGraceful: false } }
+  return {
+    nodes: nodes.map(one => (one.node === node ? changed : one)),
+    event: event as unknown as ActorEvent,
   }
 }
 
@@ -345,14 +336,31 @@ export function policyOf({ run }: ModelState): PolicyContext {
   return run.context as PolicyContext
 }
 
+/** The pure functions that a step runs. */
+interface Actors {
+  readonly rollout: StatechartMachine
+  readonly run: StatechartMachine
+  readonly choose: (rollout: Snapshot, nodes: readonly ModelNode[]) => ActorEvent
+}
+
+/** Node selection is deterministic, so the response is immediate. */
+function chosenEvent({ context }: Snapshot, nodes: readonly ModelNode[]): ActorEvent {
+  const chosen = chooseCohort(context as RolloutContext, {
+    nodes: nodes.map(({ node, counted }) => ({ node, told: counted })),
+    labelsOf: name => nodes.find(({ node }) => node === name)?.labels ?? {},
+  })
+  return { type: 'CHOSEN', ...chosen } as unknown as ActorEvent
+}
+
 /** A mutable draft of the next state. It delivers all messages that one step causes. */
 class Draft {
-  readonly #rolloutMachine: StatechartMachine
-  readonly #runMachine: StatechartMachine
+  readonly #actors: Actors
   #rollout: Snapshot
   #run: Snapshot | undefined
   nodes: readonly ModelNode[]
-  readonly deadlines: Map<string, ModelDeadline>
+  readonly #deadlinesBefore: ModelState['deadlines']
+  /** A copy, which is made when the step first changes a deadline. */
+  #deadlines: Map<string, ModelDeadline> | undefined
   nowMs: number
   readonly pendingRequests: Set<PendingRequest>
   #committedOn: CommitCounts | null = null
@@ -366,23 +374,20 @@ class Draft {
   #ignoredLosses: readonly string[] = []
   #ending: CandidateOutcome | null
 
-  constructor(
-    rolloutMachine: StatechartMachine,
-    runMachine: StatechartMachine,
-    rollout: Snapshot,
-    nodes: readonly ModelNode[],
-    before?: ModelState,
-  ) {
-    this.#rolloutMachine = rolloutMachine
-    this.#runMachine = runMachine
+  constructor(actors: Actors, rollout: Snapshot, nodes: readonly ModelNode[], before?: ModelState) {
+    this.#actors = actors
     this.#rollout = rollout
     this.nodes = nodes
     this.#run = before?.run
-    this.deadlines = new Map(Object.entries(before?.deadlines ?? {}))
+    this.#deadlinesBefore = before?.deadlines ?? {}
     this.nowMs = before?.nowMs ?? 0
     this.pendingRequests = new Set(before?.pendingRequests)
     this.#ending = before?.ending ?? null
     this.isPromoted = before?.isPromoted ?? false
+  }
+
+  get deadlines(): Map<string, ModelDeadline> {
+    return (this.#deadlines ??= new Map(Object.entries(this.#deadlinesBefore)))
   }
 
   finish(): ModelState {
@@ -393,11 +398,14 @@ class Draft {
       rollout: this.#rollout,
       run: this.#run,
       nodes: this.nodes,
-      deadlines: orderDeadlines(this.deadlines, {
-        begun: this.#begun,
-        ended: this.#ended,
-        firedDeadline: this.firedDeadline,
-      }),
+      deadlines:
+        this.#deadlines === undefined
+          ? this.#deadlinesBefore
+          : orderDeadlines(this.#deadlines, {
+              begun: this.#begun,
+              ended: this.#ended,
+              firedDeadline: this.firedDeadline,
+            }),
       nowMs: this.nowMs,
       pendingRequests: [...this.pendingRequests],
       ending: this.#ending,
@@ -416,7 +424,7 @@ class Draft {
   /** The policy ignores a verdict on requests in this state, and central discards it once the policy asks again. */
   #hasAbandonedRequests(run: Snapshot): boolean {
     if ((run.context as PolicyContext).requestsSeq === undefined) return false
-    const { on, states } = this.#runMachine.chart.config
+    const { on, states } = this.#actors.run.chart.config
     return (
       typeof run.value === 'string' && (on?.['CHECKED'] ?? states?.[run.value]?.on?.['CHECKED']) === undefined
     )
@@ -443,12 +451,12 @@ class Draft {
   #deliver(to: Address, event: ActorEvent): readonly Instruction[] {
     if (to === ROLLOUT) {
       if (event.type !== 'SUB_CHANGED' && event.type !== 'CHOSEN') this.#recordEvent(event)
-      const step = this.#rolloutMachine.step(this.#rollout, event, AT)
+      const step = this.#actors.rollout.step(this.#rollout, event, AT)
       this.#rollout = step.snapshot
       return this.#withoutSideEffects(step.instructions)
     }
     if (to !== RUN || this.#run === undefined) return []
-    return this.#settle(this.#runMachine.step(this.#run, event, AT))
+    return this.#settle(this.#actors.run.step(this.#run, event, AT))
   }
 
   #settle(step: ActorStep): readonly Instruction[] {
@@ -467,31 +475,22 @@ class Draft {
       })
       this.#begun.push(change.id)
     }
-    if (step.snapshot.status === 'done') this.deadlines.clear()
+    if (step.snapshot.status === 'done') this.#deadlines = new Map()
     return this.#withoutSideEffects(step.instructions)
   }
 
   /** Handles the instructions that leave the two actors: spawning the policy, and effects. */
   #withoutSideEffects(instructions: readonly Instruction[]): readonly Instruction[] {
-    return instructions.flatMap(instruction => {
+    if (instructions.every(one => one.do !== 'spawn' && one.do !== 'effect')) return instructions
+    return instructions.flatMap((instruction): readonly Instruction[] => {
       if (instruction.do === 'spawn' && instruction.address === RUN)
-        return this.#settle(this.#runMachine.start(instruction.input, AT, RUN))
+        return this.#settle(this.#actors.run.start(instruction.input, AT, RUN))
       if (instruction.do !== 'effect') return [instruction]
-      if (instruction.kind === 'cohort') return this.#choose()
+      if (instruction.kind === 'cohort')
+        return [{ do: 'tell', to: ROLLOUT, event: this.#actors.choose(this.#rollout, this.nodes) }]
       this.pendingRequests.add(instruction.kind as PendingRequest)
       return []
     })
-  }
-
-  /** Node selection is deterministic, so the response is immediate. */
-  #choose(): readonly Instruction[] {
-    const labelsOf = (name: string) => this.nodes.find(({ node }) => node === name)?.labels ?? {}
-    const chosen = chooseCohort(this.#rollout.context as RolloutContext, {
-      nodes: this.nodes.map(({ node, counted }) => ({ node, told: counted })),
-      labelsOf,
-    })
-    const event = { type: 'CHOSEN', ...chosen } as unknown as ActorEvent
-    return [{ do: 'tell', to: ROLLOUT, event }]
   }
 
   #recordEvent({ type }: ActorEvent): void {
@@ -536,36 +535,4 @@ function runaway(): KonorError {
   const message =
     'the statechart loops forever by requesting an action on every `FACTS` event: add a state that waits'
   return new KonorError('KONOR_POLICY_REFUTED', message)
-}
-
-/** Returns the pending deadlines after a step, with updated ordering constraints. */
-function orderDeadlines(
-  running: ReadonlyMap<string, ModelDeadline>,
-  timing: Timing,
-): Record<string, ModelDeadline> {
-  const { begun, ended, firedDeadline } = timing
-  /** The remaining time of a deadline at this step, if known. */
-  const leftMs = (id: string, { delayMs, laterMs, carried }: ModelDeadline): number | undefined => {
-    if (begun.includes(id)) return delayMs
-    return firedDeadline === undefined || carried >= CARRIED_MAX ? undefined : laterMs[firedDeadline]
-  }
-  const placed = (id: string, one: ModelDeadline): ModelDeadline => {
-    const isNew = begun.includes(id)
-    const laterMs = Object.fromEntries(Object.entries(one.laterMs).filter(([other]) => !ended.has(other)))
-    const behind = one.behind.filter(other => !ended.has(other))
-    let isCarried = false
-    for (const [otherId, other] of running) {
-      if (otherId === id || !(isNew || begun.includes(otherId))) continue
-      const [ownMs, otherMs] = [leftMs(id, one), leftMs(otherId, other)]
-      if (ownMs !== undefined && otherMs !== undefined) {
-        laterMs[otherId] = ownMs - otherMs
-        isCarried = !isNew
-      }
-      // The remaining time of a running deadline is at most its full delay.
-      if ((ownMs ?? 0) > (otherMs ?? other.delayMs ?? Infinity)) behind.push(otherId)
-    }
-    const carried = Object.keys(laterMs).length === 0 ? 0 : one.carried + (isCarried ? 1 : 0)
-    return { ...one, behind: behind.sort(), laterMs, carried }
-  }
-  return Object.fromEntries([...running].map(([id, one]) => [id, placed(id, one)]))
 }
