@@ -19,9 +19,11 @@ export function renderTable(title: string, figures: readonly Figure[]): string {
   return [title, ...lines, ...notes].join('\n')
 }
 
-/** Renders the figures as a Markdown section. */
+/** Renders the figures as a Markdown section, without the columns that no row fills. */
 export function renderMarkdown(title: string, figures: readonly Figure[]): string {
-  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
+  const isFilled = HEADINGS.map((_, column) => figures.some(figure => rowOf(figure)[column] !== ''))
+  const line = (cells: readonly string[]): string =>
+    `| ${cells.filter((_, at) => isFilled[at]).join(' | ')} |`
   const rule = HEADINGS.map((_, column) => (isText(column) ? '---' : '---:'))
   const notes = figures.flatMap(({ name, note }) => (note === undefined ? [] : [`- ${name}: ${note}`]))
   const rows = figures.map(figure => line(rowOf(figure)))
