@@ -1,5 +1,6 @@
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import test, { type ExecutionContext } from 'ava'
 import { createMemoryTransport } from '../runtime/network/links/memory-link.ts'
 import type { LinkTransport } from '../runtime/network/links/link.ts'
@@ -253,10 +254,30 @@ test('a node that is removed from a group stops serving it and deletes its gener
   await pollUntil('web is gone', () => !agent.groups.isMember('web'))
   t.is(agent.groups.state('web'), undefined)
   t.like(agent.groups.state('db'), { revision: 1 })
-  await pollUntil(
-    'its bundle is gone',
-    () => readdirSync(join(directory, 'agent', 'generations')).length === 1,
-  )
+  await agent.stop()
+  t.deepEqual(readdirSync(join(directory, 'agent', 'generations')), [
+    central.generation(1, { group: 'db' }).digest,
+  ])
+})
+
+test('small bundles get files only when they crowd the state', async t => {
+  const { central, start, directory } = await world(t)
+  await start({ tokens: [central.token('web')] })
+  const files = () => readdirSync(join(directory, 'agent', 'generations'))
+  const commit = async (revision: number, length: number) => {
+    central.desire('web', {
+      committed: central.generation(revision, { text: String(revision).repeat(length) }),
+    })
+    await pollUntil('it is applied', () => central.reports.get('web')?.active === revision)
+  }
+  await commit(1, 10)
+  await commit(2, 10)
+  // Longer than the delay of a bundle file.
+  await setTimeout(1_500)
+  t.deepEqual(files(), [])
+  await commit(3, 5_000)
+  await commit(4, 5_000)
+  await pollUntil('the bundles have files', () => files().length > 0)
 })
 
 test('a central with an older epoch is fenced, also after a restart', async t => {

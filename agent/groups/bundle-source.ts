@@ -30,7 +30,7 @@ import { openValue, type ValueKey } from '../../runtime/lib/sealing/value-key.ts
 import type { ObtainFailure } from './group-input.ts'
 import { printableFormsOf } from '../../runtime/lib/masking/without-secrets.ts'
 
-/** Bundles that are inlined in the agent state are written to files once no new one has arrived for this long. */
+/** If the agent state is crowded, its inlined bundles get files once no new one has arrived for this long. */
 const FLUSH_INLINED_AFTER_MS = 1_000
 
 /**
@@ -77,7 +77,10 @@ export function createBundleSource(options: BundleSourceOptions): BundleSource {
   let isStopped = false
   function scheduleFlush(): void {
     cancelFlush()
-    if (!isStopped) cancelFlush = clock.startTimer(FLUSH_INLINED_AFTER_MS, () => void flushInlined())
+    if (isStopped) return
+    cancelFlush = clock.startTimer(FLUSH_INLINED_AFTER_MS, () => {
+      if (store.generations.isCrowded) void flushInlined()
+    })
   }
 
   const flushInlined = (): Promise<void> => writeFiles(() => store.generations.flushInlined())

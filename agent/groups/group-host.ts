@@ -495,13 +495,14 @@ export class GroupHost implements GroupService {
     const fields = { group, cause, revision, activation, fallback, traceparent }
     // Bookkeeping writes change nothing that a process sees.
     const level = ['reserve', 'staged', 'proved', 'programs'].includes(cause) ? 'debug' : 'info'
-    logger[level](fields, 'group state changed')
     try {
       if (cause === 'activate') faults.hit('agent.after-activate')
     } catch (error) {
       logger.error({ err: error, group }, 'fault after a durable activation')
     }
     runtime.dispatch({ type: 'PERSISTED' })
+    // The log is synchronous, so it follows the push to the processes.
+    logger[level](fields, 'group state changed')
     this.#onProgress()
   }
 

@@ -17,8 +17,8 @@ type IsNeeded = (digest: Digest) => boolean
 
 /**
  * Stores a node's bundles. A separate file costs two fsyncs, so a small bundle is first inlined ("carried") in the
- * state, which must be written anyway. It gets its file when no process is waiting. A small change of a large bundle
- * is inlined as a delta.
+ * state, which must be written anyway. It gets its file when the state is crowded, or when the agent stops.
+ * A small change of a large bundle is inlined as a delta.
  *
  * Calls that write or remove files must not overlap.
  */
@@ -44,6 +44,11 @@ export class Generations implements GenerationFiles {
   get inlined(): Inlined {
     const deltas = this.#deltas.encoded
     return { carried: [...this.#inlined.values()], ...(deltas.length > 0 && { deltas }) }
+  }
+
+  /** Whether the inlined bundles use room that the next changes may need. */
+  get isCrowded(): boolean {
+    return inlinedBytes({ carried: [...this.#inlined.values()] }) > INLINED_BYTES_MAX / 4
   }
 
   /** Inlines a verified bundle, which becomes durable with the next state write. Returns false if there is no room. */

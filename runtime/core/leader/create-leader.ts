@@ -51,6 +51,9 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
   #isDeposed = false
   /** The start of the last successful append, which proved that no other central was the leader. */
   #appendedAtMs = -Infinity
+  /** Until then, facts wait for other facts. */
+  #gatherUntilMs = -Infinity
+  #endGathering = (): void => {}
 
   constructor(options: LeaderOptions) {
     super(options)
@@ -160,6 +163,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
   async stop(): Promise<void> {
     this.#stopped ??= noLeader('this central is stopping')
     this.#deadlines.stop()
+    this.#endGathering()
     await this.#running
   }
 
@@ -168,15 +172,22 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     if (this.#queue.length >= INPUTS_WAITING_MAX + extraCapacity) return Promise.reject(queueFull())
     return new Promise((resolve, reject) => {
       this.#queue.push({ fact, prepare, resolve, reject })
+      if (!fact) this.#endGathering()
       this.#running ??= this.#run()
     })
   }
 
   async #run(): Promise<void> {
+    const { clock, factIntervalMs = 0 } = this.#options
     // Yield once, so that inputs that arrive together share a batch.
     await Promise.resolve()
     while (this.#queue.length > 0) {
+      const waitMs = this.#gatherUntilMs - clock.monotonicMs()
+      const mayWait = this.#queue.length < BATCH_MAX && this.#stopped === undefined
+      if (waitMs > 0 && mayWait && this.#queue.every(({ fact }) => fact)) await this.#gather(waitMs)
       const batch = this.#queue.splice(0, BATCH_MAX)
+      if (batch.length === 0) break
+      this.#gatherUntilMs = batch.every(({ fact }) => fact) ? clock.monotonicMs() + factIntervalMs : -Infinity
       try {
         await this.#runBatch(batch)
       } catch (cause) {
@@ -187,6 +198,15 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     // This must follow the last queue check synchronously. Otherwise an input that arrives in between would wait for
     // the next one.
     this.#running = undefined
+  }
+
+  /** The reports about one change arrive within milliseconds, and each append costs a sync. A request ends the wait. */
+  async #gather(waitMs: number): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    const cancel = this.#options.clock.startTimer(Math.ceil(waitMs), resolve)
+    this.#endGathering = resolve
+    await promise
+    cancel()
   }
 
   async #runBatch(batch: readonly WaitingInput[]): Promise<void> {

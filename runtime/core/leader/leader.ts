@@ -134,6 +134,8 @@ export interface LeaderOptions extends SliceLimit {
   readonly evaluator?: Evaluator | undefined
   /** Called between the slices of a large fold. Without it, the fold runs at once. */
   readonly yieldControl?: YieldControl
+  /** The minimum time between two appends that have only facts. The default is 0. */
+  readonly factIntervalMs?: number
   /** The leader stops it for each control. Defaults to a new one. */
   readonly pacer?: Pacer
   readonly timeline: number

@@ -32,6 +32,9 @@ import { apiKeyDigest } from '../../core/contract/access-views.ts'
 import { exportAudit } from './operations/export-audit.ts'
 import { Pacer } from '../../lib/pacer.ts'
 
+/** The reports about one change then share an append. The first one never waits. */
+const FACT_INTERVAL_MS = 20
+
 /** The lease that a leader must hold on a shared journal. */
 export interface SharedLease {
   readonly journal: SharedJournal
@@ -99,6 +102,7 @@ export async function becomeLeader(parts: BecomeLeaderOptions): Promise<Leadersh
     faults,
     seals,
     evaluator: options.evaluator,
+    factIntervalMs: FACT_INTERVAL_MS,
     yieldControl: () => new Promise(resolve => void clock.startTimer(0, resolve)),
     sliceSizeMax: options.sliceSizeMax,
     pacer: options.pacer ?? new Pacer(clock),

@@ -15,18 +15,18 @@ import { startAgentProgram } from '../programs/agent.ts'
 import { applyManifests, createToken, startCentralProgram, untilServed } from '../programs/central.ts'
 import { expectStatus } from '../programs/http-client.ts'
 
-const AGENTS = 5
-const READERS = 50
 const WARM_UP = 5
 const CHANGES = 15
 /** Longer than any deferred write of an agent, so that each change is a lone one. */
 const PAUSE_MS = 1_200
 const KEY = 'key-0'
 const SIZES = [
-  { keys: 20, atMost: 1 },
-  { keys: 1_000, atMost: 0.15 },
+  { keys: 20, agents: 1, readers: 1, atMost: 1 },
+  { keys: 20, agents: 5, readers: 50, atMost: 1 },
+  { keys: 1_000, agents: 5, readers: 50, atMost: 0.15 },
 ]
 
+type Size = (typeof SIZES)[number]
 type Entries = Readonly<Record<string, string>>
 
 /** A store with its readers. Each reader reports its value of `KEY` to `seen`. */
@@ -38,7 +38,7 @@ interface Fleet {
 
 export const consulBench: Bench = {
   name: 'consul',
-  about: `time until a lone change reaches the last of ${READERS} readers on ${AGENTS} agents, compared with Consul`,
+  about: 'time until a lone change reaches its last reader, compared with Consul',
   async run(context) {
     const { path, missing } = needSystemProgram('consul')
     if (path === undefined) {
@@ -46,11 +46,15 @@ export const consulBench: Bench = {
       return []
     }
     const figures: Figure[] = []
-    for (const { keys, atMost } of SIZES) {
+    for (const size of SIZES) {
+      const { keys, agents, readers, atMost } = size
       const entries = Object.fromEntries(
         Array.from({ length: keys }, (_, at) => [`key-${at}`, valueOf(-at).slice(0, 90)]),
       )
-      const fleets = [await startKonor(context, entries), await startConsul(context, path, entries)] as const
+      const fleets = [
+        await startKonor(context, entries, size),
+        await startConsul(context, path, entries, size),
+      ] as const
       const [ours, theirs]: [number[], number[]] = [[], []]
       for (let turn = 1; turn <= WARM_UP + CHANGES; turn++) {
         ours.push(await changeOnce(fleets[0], turn))
@@ -58,7 +62,7 @@ export const consulBench: Bench = {
       }
       for (const fleet of fleets) await fleet.stop()
       figures.push({
-        name: `one key of ${keys} reaches the last of ${READERS} readers`,
+        name: `one key of ${keys} reaches ${readers === 1 ? 'one reader on one node' : `the last of ${readers} readers on ${agents} nodes`}`,
         unit: 'ms',
         ours: spreadOf(ours.slice(WARM_UP)),
         beside: { name: 'Consul', ...spreadOf(theirs.slice(WARM_UP)) },
@@ -77,20 +81,20 @@ async function changeOnce(fleet: Fleet, turn: number): Promise<number> {
   return endMs - startMs
 }
 
-async function startKonor(context: BenchContext, entries: Entries): Promise<Fleet> {
+async function startKonor(context: BenchContext, entries: Entries, size: Size): Promise<Fleet> {
   const central = await startCentralProgram(context)
   const { http } = central
   await applyManifests(http, [
     { kind: 'ConfigSet', metadata: { path: '/app' }, spec: { entries } },
     { kind: 'Group', metadata: { name: 'app' }, spec: { sets: ['/app'], policy: 'eventual' } },
   ])
-  const token = await createToken(http, 'app', AGENTS)
-  const agents = Array.from({ length: AGENTS }, (_, at) => startAgentProgram(context, `n${at}`, token))
-  await untilServed(http, 'app', AGENTS)
-  const seen = new ArrivalLatch(READERS)
+  const token = await createToken(http, 'app', size.agents)
+  const agents = Array.from({ length: size.agents }, (_, at) => startAgentProgram(context, `n${at}`, token))
+  await untilServed(http, 'app', size.agents)
+  const seen = new ArrivalLatch(size.readers)
   const clients = await Promise.all(
-    Array.from({ length: READERS }, (_, at) =>
-      connect({ group: 'app', process: `reader-${at}`, socket: agents[at % AGENTS]?.socketPath ?? '' }),
+    Array.from({ length: size.readers }, (_, at) =>
+      connect({ group: 'app', process: `reader-${at}`, socket: agents[at % size.agents]?.socketPath ?? '' }),
     ),
   )
   for (const client of clients) client.onChange(() => seen.arrived(client.get(KEY, '')))
@@ -105,7 +109,12 @@ async function startKonor(context: BenchContext, entries: Entries): Promise<Flee
 }
 
 /** Starts one server that syncs its log, and client agents. Each reader watches the prefix with a blocking query. */
-async function startConsul(context: BenchContext, path: string, entries: Entries): Promise<Fleet> {
+async function startConsul(
+  context: BenchContext,
+  path: string,
+  entries: Entries,
+  size: Size,
+): Promise<Fleet> {
   const agent = new Agent({ keepAlive: true })
   const call = async (port: number, route: string, body?: string) => {
     const options = { agent, host: '127.0.0.1', port, path: `/v1/${route}`, method: body ? 'PUT' : 'GET' }
@@ -135,7 +144,7 @@ async function startConsul(context: BenchContext, path: string, entries: Entries
   const server = await start('server', { server: true, bootstrap: true })
   const write = (key: string, value: string) => call(server.ports.http, `kv/app/${key}`, value)
   for (const [key, value] of Object.entries(entries)) await write(key, value)
-  const seen = new ArrivalLatch(READERS)
+  const seen = new ArrivalLatch(size.readers)
   const programs = [server.program]
   let isStopped = false
   const watch = async (port: number): Promise<void> => {
@@ -147,10 +156,10 @@ async function startConsul(context: BenchContext, path: string, entries: Entries
       index = response.index
     }
   }
-  for (let at = 0; at < AGENTS; at++) {
+  for (let at = 0; at < size.agents; at++) {
     const { program, ports } = await start(`n${at}`, { retry_join: [`127.0.0.1:${server.ports.serf_lan}`] })
     programs.push(program)
-    for (let reader = 0; reader < READERS / AGENTS; reader++)
+    for (let reader = 0; reader < size.readers / size.agents; reader++)
       void watch(ports.http).catch((error: unknown) => isStopped || Promise.reject(error))
   }
   await seen.all(entries[KEY] ?? '')

@@ -129,9 +129,11 @@ function Resource({ resource, request }: AuditView) {
 }
 
 function Details({ detail, diff }: AuditView) {
-  const filled = Object.entries(detail).filter(([, value]) => !Array.isArray(value) || value.length > 0)
+  const filled = Object.entries(detail).filter(
+    ([, value]) => value !== null && (!Array.isArray(value) || value.length > 0),
+  )
   const raw = <JsonView value={Object.fromEntries(filled)} depth={0} />
-  if (diff === undefined) return raw
+  if (diff === undefined) return filled.length === 0 ? null : raw
   return (
     <div>
       <SetDiffs of={diff} isBrief />
