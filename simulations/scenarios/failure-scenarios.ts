@@ -119,15 +119,16 @@ export const FAILURE_SCENARIOS: readonly Scenario[] = [
     name: 'rotten-generation',
     shows: 'a checksum detects a corrupt stored bundle, and the agent never serves it',
     about:
-      'A bit flips in the only bundle that n2 has stored. After a reboot, the agent ' +
-      'reads the file and finds a checksum mismatch. It serves nothing until it has fetched the bundle again.',
+      'Revision 2 is large, so it gets its own file. A bit flips in that file on n2. After a reboot, the agent ' +
+      'reads the file and finds a checksum mismatch. It falls back until it has fetched the bundle again.',
     topology: webCluster(3, EVENTUAL),
     events: [
-      fault(1, { kind: 'bit-rot', machine: 'n2', file: 'generation' }),
-      fault(2, { kind: 'power', machine: 'n2', downMs: 1_000 }),
-      change(6, 'alice', 1),
+      operation(1, 'alice', { kind: 'change', path: '/web', value: 1, behave: 'accept', sizeBytes: 10_000 }),
+      fault(2, { kind: 'bit-rot', machine: 'n2', file: 'generation' }),
+      fault(3, { kind: 'power', machine: 'n2', downMs: 1_000 }),
+      change(7, 'alice', 2),
     ],
-    lastsS: 10,
+    lastsS: 11,
   },
   {
     name: 'restore-from-backup',
