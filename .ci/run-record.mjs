@@ -75,6 +75,7 @@ export function openRunRecord(file, args) {
     summary: () => {
       const unknown = prefixes.find(one => !matching.some(name => name.startsWith(one)))
       if (unknown !== undefined) return { text: `No run's name begins with ${unknown}.`, hasPassed: false }
+      if (names().length === 0) return { text: 'Found no run.', hasPassed: false }
       const open = names().filter(name => resultOf(name) !== 'passed')
       const problems = open.map(name => `${resultOf(name) === 'failed' ? 'FAILED' : 'NOT RUN'}: ${name}\n`)
       const text = `${problems.join('')}${names().length - open.length} of ${names().length} runs passed.`

@@ -11,7 +11,7 @@ import { avaCommand, PROGRAMS_AT_ONCE, runQueue } from './run-queue.mjs'
 import { openRunRecord } from './run-record.mjs'
 import { testFiles } from './test-files.mjs'
 
-/** The release's tests of public behavior, relative to `build`. */
+/** The release's tests of public behavior, relative to `build`. Each pattern must match a file. */
 const PUBLIC = [
   /^simulations\/end-to-end\//,
   /^agent\/(conformance|go|openfeature|python|sdk)\//,
@@ -56,6 +56,13 @@ if (release === undefined) {
 const record = openRunRecord(resolve('test-release.log'), selection)
 const folder = buildRelease(release, 'mixed')
 
+const files = testFiles(join(folder, 'build'))
+const unmatched = PUBLIC.filter(pattern => !files.some(file => pattern.test(file)))
+if (unmatched.length > 0) {
+  console.error(`Found no test of ${release} in ${join(folder, 'build')} for:\n${unmatched.join('\n')}`)
+  process.exit(1)
+}
+
 const moves = record
   .select([
     { name: 'upgrade', file: 'simulations/end-to-end/running-upgrade', title: 'an upgrade*' },
@@ -75,7 +82,7 @@ process.chdir(folder)
 // The images get the release's version, so this checkout's chart must name that version too.
 execFileSync(process.execPath, ['.ci/sync-version.mjs'], { stdio: 'inherit' })
 
-const runs = testFiles('build')
+const runs = files
   .filter(file => PUBLIC.some(pattern => pattern.test(file)))
   .map(file => ({ name: file, command: avaCommand(file, ['--timeout=20m']) }))
 // The Spring starter ends an inspection after 20 s, so its tests run alone.

@@ -1,4 +1,6 @@
-import { join } from 'node:path'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import test from 'ava'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
@@ -44,4 +46,30 @@ test('a misspelled name fails the suite, also beside a correct one', async t => 
   const record = openRunRecord(join(tempDir(t), 'results'), ['good', 'bda'])
   for (const { name } of record.select(RUNS)) record.add(name, true)
   t.deepEqual(record.summary(), { text: "No run's name begins with bda.", hasPassed: false })
+})
+
+test('a suite without a run fails', async t => {
+  const { openRunRecord } = await import(pathToFileURL('.ci/run-record.mjs').href)
+  const record = openRunRecord(join(tempDir(t), 'results'), ['--shard=4/4'])
+  t.deepEqual(record.select(RUNS), [])
+  t.deepEqual(record.summary(), { text: 'Found no run.', hasPassed: false })
+})
+
+test("the suite of a release fails before any run if that release's build has no test", t => {
+  const folder = tempDir(t)
+  const commit = execFileSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' }).trim()
+  // The script reuses these builds, so it installs nothing.
+  for (const variant of ['mixed', 'unchanged'])
+    for (const name of ['node_modules/empty', 'build/runtime/cli/main.js']) {
+      const path = join(folder, `konor-release-${commit}-${variant}`, name)
+      mkdirSync(dirname(path), { recursive: true })
+      writeFileSync(path, '')
+    }
+  const { status, stdout, stderr } = spawnSync(process.execPath, [resolve('.ci/test-release.mjs'), commit], {
+    cwd: folder,
+    env: { ...process.env, TMPDIR: folder },
+    encoding: 'utf8',
+  })
+  t.regex(stderr, /^Found no test of /)
+  t.deepEqual({ status, stdout }, { status: 1, stdout: '' })
 })
