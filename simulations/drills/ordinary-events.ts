@@ -1,5 +1,5 @@
 // What happens to a fleet all day, regardless of any change. The drills and the benchmark `progress` share these
-// events. `docs/reference/benchmarks.md` states their rates.
+// events. `simulations/bench/README.md` states their rates.
 
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { FaultDetail } from '../faults/fault.ts'

@@ -1,5 +1,5 @@
 // What happens to the traffic of a whole group, while every user is served. The sizes are model-labelled assumptions,
-// which `docs/reference/benchmarks.md` states.
+// which `simulations/bench/README.md` states.
 
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Load, LoadEffect } from '../cluster/varied-traffic.ts'
