@@ -8,12 +8,12 @@ import { avaCommand, computingCommand } from './run-queue.mjs'
  * @type {readonly (readonly [string, string, ...string[]])[]}
  */
 const TESTS = [
-  ['environments', 'simulations/end-to-end/manual-path'],
+  ['environments', 'simulations/end-to-end/sdk-tutorial'],
   ['join', 'simulations/end-to-end/container-restarts'],
   ['join', 'simulations/end-to-end/first-service-containers'],
   ['platforms', 'simulations/end-to-end/platforms'],
   ['git', 'simulations/end-to-end/production-example'],
-  ['first-service', 'simulations/end-to-end/first-service'],
+  ['first-service', 'simulations/end-to-end/manual-path'],
   ['demo', 'simulations/browser/demo'],
   ['doctor', 'simulations/doctor/real-servers'],
   ['join', 'runtime/cli/join/run-joined'],

@@ -7,7 +7,7 @@ import test, { type ExecutionContext } from 'ava'
 import { manifests, startTestCentral } from '../../simulations/kit/central.test.kit.ts'
 import type { RunResult } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { blockOfPage } from '../../simulations/kit/tutorial-shell.test.kit.ts'
+import { blockOfPage, exampleWorkflow } from '../../simulations/kit/tutorial-shell.test.kit.ts'
 import { nodeRandom } from '../lib/ports/node/node-random.ts'
 import { createClient } from './client/client.ts'
 import { followedSet } from './followed-set.ts'
@@ -75,8 +75,8 @@ for (const approvals of [0, 1])
         await keyOf('ana', 'leads'),
         await keyOf('ben', 'leads'),
       ]
-      const guide = blockOfPage('docs/guides/operate/configuration-from-git.md', 'pipeline() {')
-      const pipeline = `git() { echo 'abc Generate'; }\n${guide.slice(0, guide.indexOf('\n}\n'))}\n}\npipeline`
+      const { apply, wait } = exampleWorkflow()
+      const pipeline = `git() { echo 'abc Generate'; }\n${apply}\n${wait}`
       const merge = (length: number): void =>
         write(
           'config/shop.yaml',

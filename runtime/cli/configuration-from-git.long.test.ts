@@ -62,7 +62,7 @@ test("the guide's pipelines diff with a read-only key, and apply and prune on me
     { diff, apply, wait },
     'both pipelines run the same commands',
   )
-  await root('POST', 'apply', manifests('Namespace /shop { roles: { admin: [shop-ci] }, approvals: 0 }'))
+  await root('POST', 'apply', manifests('Namespace /shop { roles: { admin: [shop] }, approvals: 0 }'))
   const [diffKey = '', applyKey = ''] = (await ok(blockOfPage(GUIDE, 'key create ci-diff')))
     .trim()
     .split('\n')

@@ -1,155 +1,140 @@
-// Follows the manual's path in one shell, with the pages' own commands. Only ports and the checklist's times differ.
-import { mkdirSync, symlinkSync } from 'node:fs'
+// Follows the pages of "Start here" in one shell, with their own commands and the default policy. Only ports and the
+// data directory differ.
+import { mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import type { JobView } from '../../runtime/core/contract/job-views.ts'
+import type { DoctorView } from '../../runtime/core/contract/protection-views.ts'
 import { freePort } from '../kit/free-port.test.kit.ts'
+import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
-import {
-  blockOfPage,
-  exampleWorkflow,
-  readExample,
-  stepsOfPage,
-  TutorialShell,
-} from '../kit/tutorial-shell.test.kit.ts'
+import { blockOfPage, exampleWorkflow, stepsOfPage, TutorialShell } from '../kit/tutorial-shell.test.kit.ts'
 import { MANUAL_PATH } from '../tidy/manual-path.ts'
 import { findProjectRoot } from '../tidy/project-files.ts'
 
-/**
- * The README's commands install Konorkestra, which `openTerminal` replaces with a link to this checkout. The page after
- * it has its own cluster, and `first-service.long.test.ts`.
- */
-const STEPS = MANUAL_PATH.slice(2).flatMap(stepsOfPage)
-const CLEAN_UP = blockOfPage('docs/tutorials/first-rollout.md', 'kill $(jobs -p)')
-const PIPELINE = exampleWorkflow()
-const KILL_SWITCH = blockOfPage('docs/guides/operate/stop-a-change.md', '--urgent')
-const UNDO = blockOfPage('docs/guides/operate/stop-a-change.md', 'konor job undo')
-/** The path's policy with the tutorial's short bake, for staging. */
-const CAREFUL = /kind: Policy\n.*?---\n/s
-  .exec(blockOfPage('docs/tutorials/first-rollout.md', 'kind: Policy'))?.[0]
-  .replace('name: careful', 'name: careful, namespace: /shop')
-/** The example's policy and production group. The path's shop has no layer for production. */
-const PRODUCTION =
-  `apiVersion: konorkestra/v1\n${CAREFUL}${readExample('config/policies.yaml')}---\n${readExample('config/prod.yaml').split('---')[0]}`
-    .replace(', /shop/prod', '')
-    .replace('bake: 10m', 'bake: 10s')
-    .replace('soak: 30m', 'soak: 5s')
+/** The README's commands install Konorkestra. The shell has this build on its path instead. */
+const STEPS = MANUAL_PATH.slice(1).flatMap(stepsOfPage)
+const CLEAN_UP = blockOfPage('docs/tutorials/first-service.md', 'kill $(jobs -p)')
+const FIND_THE_CHANGE = blockOfPage('docs/guides/operate/stop-a-change.md', 'konor get jobs')
+/** The shop has one route, so the rule for a broken route can decide before the rule for the total. */
+const FAILED_REQUESTS = /shop failed [\d.]+% of \d+ requests|GET \S+ has failed \d+ times/
 
-/** Runs commands, checks that their standard output contains `expected`, and returns that output. */
-type Run = (commands: string, expected?: string) => Promise<string>
+interface Reader {
+  readonly t: ExecutionContext
+  readonly shell: TutorialShell
+  /** Runs commands on the test's ports, and returns their standard output. */
+  readonly run: (commands: string) => Promise<string>
+  /** Runs the pages' next blocks as they are printed, through the one with this text. Returns that block's output. */
+  readonly follow: (last: string) => Promise<string>
+  /** Returns the pages' next block, which must have this text and needs more than a paste. */
+  readonly take: (text: string) => string
+  readonly readFile: (name: string) => string
+}
 
-test("the path's commands work, and the checklist's policy survives a day in production", async t => {
-  t.timeout(20 * 60_000)
-  const { shell, run } = await openTerminal(t)
-  let printed = ''
-  for (const { commands, output } of STEPS) {
-    if (commands === CLEAN_UP) continue
-    printed = await run(commands, output)
-    if (commands.includes('konor doctor')) t.regex(printed, /groups? checked/)
-    if (commands.includes('konor key create ci-'))
-      await run(`read diff_key apply_key <<< '${printed.trim().replace('\n', ' ')}'`)
-  }
-  t.regex(printed, /^2 groups checked: 2 ok$/m, 'the path ends with a clean doctor')
-  t.notRegex(printed, /^(warn|fail) /m)
+test('five pages take an unchanged service to a strict doctor, past a rollback and an undo', async t => {
+  t.timeout(15 * 60_000)
+  const reader = await openTerminal(t)
+  await protectService(reader)
+  await moveToGit(reader)
+  await prepareProduction(reader)
+  for (const name of ['prod-1', 'prod-2', 'prod-3'])
+    t.notRegex(reader.readFile(`${name}.log`), /^GET \/ 500$/m)
+  await reader.run(CLEAN_UP)
+})
+
+async function protectService({ t, shell, run, follow, take, readFile }: Reader): Promise<void> {
+  await follow('> .env')
+  await run(`${take('konor up').trim()} &\ncentral=$!`)
+  await pollUntil('central prints the next command', () => /^next.*konor init/m.test(shell.stderr))
+
+  const printed = (await follow('konor init')).match(/^KONOR_TOKEN=.*/gm) ?? []
+  const [staging = '', prod = ''] = printed.map(line => /=(\S+)/.exec(line)?.[1])
+  const pasted = take('konor run').replace('STAGING_TOKEN', staging).replaceAll('PROD_TOKEN', prod)
+  const onOnePort = pasted.replaceAll(/--port \S+/g, '--port 3000')
+  t.deepEqual(
+    printed.map(line => onOnePort.split(line).length - 1),
+    [1, 3],
+    'the page uses the commands as they are printed, except for their ports',
+  )
+  await run(pasted)
+  await follow('while sleep')
+  const allServe = (): Promise<unknown> =>
+    pollUntil('all nodes serve the first value', async () => {
+      const answers = await run('curl -s 127.0.0.1:{3001,3002,3003,3004} || true')
+      return answers.trim() === 'limit=100\n'.repeat(4).trim()
+    })
+  await allServe()
+  await run("grep -q '^next: konor doctor' staging.log; konor diff -f config/")
+
+  await pollUntil(
+    'the doctor has seen enough traffic',
+    async () => {
+      const { groups } = JSON.parse(await run('sleep 1; konor doctor -o json || true')) as DoctorView
+      return groups.every(({ protection }) => protection.every(({ level }) => level === 'note'))
+    },
+    { timeoutMs: 60_000 },
+  )
+  const findings = await follow('konor doctor')
+  t.regex(findings, /^2 groups checked: 2 ok/m)
+  t.notRegex(findings, /^fail/m)
+  t.regex(shell.stderr, /^next: konor config set \/shop\/base KEY=VALUE --wait$/m)
+
+  await follow('LIMIT=0')
+  t.regex(shell.stderr, FAILED_REQUESTS)
+  await allServe()
+  t.regex(readFile('staging.log'), /^GET \/ 500$/m)
+  await run(FIND_THE_CHANGE.replace('GROUP', 'shop-staging').replace('PATH', '/shop/base'))
+
+  await follow('konor job undo')
+  t.is((await run('konor config get /shop/base/LIMIT')).trim(), '100')
+  take(CLEAN_UP)
+}
+
+async function moveToGit({ t, run, follow }: Reader): Promise<void> {
+  await follow('Raise the limit')
+  // A reader needs longer for the next block than central needs to start the rollout.
+  await run('konor wait group/shop-staging --for=rolling')
+  const [diffKey = '', applyKey = ''] = (await follow('konor key create ci-')).trim().split('\n')
+  const { diff, apply, wait } = exampleWorkflow()
+  const inCi = (key: string, script: string): Promise<string> =>
+    run(`(cd ~/runner; unset KONOR_API_KEY_FILE; export KONOR_API_KEY=${key}\n${script}\n)`)
+  await run('git clone -q . ~/runner')
+  t.regex(await inCi(diffKey, diff), /^no changes$/m)
+  await inCi(applyKey, apply)
+  await inCi(diffKey, `source job.env\n${wait}`)
+}
+
+async function prepareProduction({ t, shell, run, follow, take, readFile }: Reader): Promise<void> {
+  const warnings = (await follow('konor doctor')).match(/(?<=^warn +)\S+/gm) ?? []
+  t.deepEqual(warnings.toSorted(), ['no-backup', 'no-receiver', 'no-tls'])
+  await follow('openssl')
+  await run(`kill $central; wait $central\n${take('konor up').trim()} &`)
+  await pollUntil('central listens again', () => /KONOR_URL=https:/.test(shell.stderr))
+
+  await follow('LIMIT=0')
+  t.regex(readFile('alerts.log'), /key\/olga ran konor alert test/)
   const drill = JSON.parse(await run('konor job show "$job" -o json')) as JobView
   t.like(drill.groups, [{ group: 'shop-staging', outcome: 'rolled-back' }])
   t.is(drill.groups.length, 1, 'the drill does not reach production')
-  // The shop has one route, so the rule for a broken route can decide before the rule for the total.
-  t.regex(drill.groups[0]?.reason ?? '', /shop failed [\d.]+% of \d+ requests|GET \S+ has failed \d+ times/)
-  await run('konor config get /shop/staging/database', 'staging-db.internal')
-  await run('curl -fs 127.0.0.1:3004', 'limit=500 checkout=true')
-  await run('cat alerts.log', 'key/olga ran konor alert test')
-  t.regex(shell.stderr, /limit must be positive/)
-  t.regex(shell.stderr, /shop failed [\d.]+% of \d+ requests/)
-  t.regex(shell.stderr, /3 of 3 nodes have the values.*shop is unhealthy/)
-  t.regex(shell.stderr, /keeping the edit of checkout/)
+  t.regex(drill.groups[0]?.reason ?? '', FAILED_REQUESTS)
 
-  await operateProduction(t, run)
-  await run(CLEAN_UP)
-})
-
-async function operateProduction(t: ExecutionContext, run: Run): Promise<void> {
-  const inCi = (key: string, script: string) =>
-    `(unset KONOR_API_KEY_FILE; export KONOR_API_KEY=$${key}\n${script}\n)`
-  const applyAt = (commit: string) =>
-    run(`rm -rf runner; git clone -q . runner; git -C runner checkout -q ${commit}
-    ${inCi('apply_key', `cd runner\n${PIPELINE.apply}`)}
-    source runner/job.env`)
-  const merge = async (edit: string) => {
-    await run(`${edit}\n${inCi('diff_key', PIPELINE.diff)}`)
-    await run('git commit -qam Merge')
-    await applyAt('HEAD')
-  }
-  const mergeValue = (key: string, value: string) =>
-    merge(`sed -i 's/${key}: .*/${key}: ${value}/' config/base.yaml`)
-  const pipelineExits = (code: number) =>
-    run(`code=0; ${inCi('diff_key', PIPELINE.wait)} 2>&1 || code=$?; echo "exit $code."`, `exit ${code}.`)
-  const showJob = async () => JSON.parse(await run('konor job show "$job" -o json')) as JobView
-  const allServe = (answer: string) => run('curl -fs 127.0.0.1:{3001,3002,3004}', `${answer}\n`.repeat(3))
-
-  // After this deploy, web-2 also logs each change.
-  await run('deploy web-2 shop-prod 3002')
-  await merge(`cat > config/prod.yaml <<'END'\n${PRODUCTION}END`)
-  await pipelineExits(0)
-
-  // One node is broken, and a deploy restarts the others after the first wave has the change.
-  await run('kill -9 "$(cat web-3.pid)"')
-  await mergeValue('limit', '600')
-  await run(`until grep -q 'limit is now 600' web-[12].log; do sleep 0.2; done
-    deploy web-1 shop-prod 3001; deploy web-2 shop-prod 3002`)
-  await pipelineExits(0)
-  await allServe('limit=600 checkout=true')
-  const good = await showJob()
-  t.regex(good.note ?? '', /excused .*web-3/)
-
-  // A rerun of an older commit's pipeline applies the tip.
-  await applyAt('HEAD~')
-  await pipelineExits(0)
-  await allServe('limit=600 checkout=true')
-
-  // Staging's layer hides this key, so only production's first wave can stop the change.
-  await mergeValue('database', 'db.example')
-  await pipelineExits(1)
-  const rejected = await showJob()
-  const bad = rejected.groups.find(({ group }) => group === 'shop-prod')
-  t.is(bad?.outcome, 'rolled-back')
-  t.regex(bad?.reason ?? '', /shop failed [\d.]+% of \d+ requests/)
-
-  // A rerun stays red, and so does a later merge. Both name the bad commit, and neither sends its value again.
-  const commit = (await run('git rev-parse --short HEAD')).trim()
-  await applyAt('HEAD')
-  t.regex(await pipelineExits(1), new RegExp(`${commit} Ada: Merge`))
-  await merge("echo '    banner: sale' >> config/base.yaml")
-  t.regex(await pipelineExits(1), new RegExp(`${commit} Ada: Merge`))
-  await run('konor wait "$job" --for=succeeded; konor read shop-prod banner', 'sale')
-  t.is(await run("cat web-?.log | grep -c 'database is now db.example'").then(Number), 1)
-
-  await run(`job=${rejected.id}\n${UNDO}`)
-  await run(`job=${good.id}\n${UNDO}`)
-  await allServe('limit=500 checkout=true')
-
-  await run(KILL_SWITCH)
-  await allServe('limit=500 checkout=false')
-
-  // Git still has both undone values and `checkout: true`.
-  await merge("echo '# The shop' >> config/base.yaml")
-  await pipelineExits(1)
-  await merge("sed -i 's/limit: 600/limit: 500/; s/db.example/db.internal/' config/base.yaml")
-  await pipelineExits(0)
-  await allServe('limit=500 checkout=false')
-  await run('rm web-3.pid; deploy web-3 shop-prod 3003', 'limit=500 checkout=false')
+  t.true(STEPS.at(-1)?.commands.endsWith('konor doctor --strict\n'))
+  const findings = await follow('konor doctor --strict')
+  t.regex(findings, /^2 groups checked: 2 ok$/m)
+  t.notRegex(findings, /^(warn|fail) /m)
 }
 
-/** Opens the shell of a user who has installed this checkout globally. */
-async function openTerminal(t: ExecutionContext): Promise<{ shell: TutorialShell; run: Run }> {
+/** Opens a shell in a clone, before the first block of the pages. */
+async function openTerminal(t: ExecutionContext): Promise<Reader> {
   const home = tempDir(t)
-  mkdirSync(join(home, 'lib/node_modules'), { recursive: true })
-  symlinkSync(findProjectRoot(), join(home, 'lib/node_modules/konorkestra'))
-  const [api, link, ...services] = await Promise.all(Array.from({ length: 7 }, () => freePort()))
-  const shell = new TutorialShell(t, home, {
+  const clone = join(home, 'clone')
+  mkdirSync(clone)
+  symlinkSync(join(findProjectRoot(), 'docs'), join(clone, 'docs'))
+  const [api, link, ...ports] = await Promise.all(Array.from({ length: 7 }, () => freePort()))
+  const shell = new TutorialShell(t, clone, {
     HOME: home,
-    npm_config_prefix: home,
-    npm_config_update_notifier: 'false',
+    // The default for root is not in its home.
+    KONOR_DATA: join(home, 'data'),
     KONOR_URL: `http://127.0.0.1:${api}`,
     KONOR_HTTP: `127.0.0.1:${api}`,
     KONOR_LINK: `127.0.0.1:${link}`,
@@ -158,14 +143,23 @@ async function openTerminal(t: ExecutionContext): Promise<{ shell: TutorialShell
     GIT_COMMITTER_NAME: 'Ada',
     EMAIL: 'ada@example.com',
   })
-  const run: Run = async (commands, expected = '') => {
-    const printed = await shell.run(
-      commands
-        .replaceAll(/\b300([1-5])\b/g, (_, nth) => `${services[nth - 1]}`)
-        .replaceAll(':7600', `:${api}`),
+  const run: Reader['run'] = commands =>
+    shell.run(
+      commands.replaceAll(/\b300([1-5])\b/g, (_, nth) => `${ports[nth - 1]}`).replaceAll(':7600', `:${api}`),
     )
-    t.true(printed.includes(expected), `${commands}\nprinted:\n${printed}`)
-    return printed
+  const steps = [...STEPS]
+  const follow: Reader['follow'] = async last => {
+    for (let step = steps.shift(); step !== undefined; step = steps.shift()) {
+      const printed = await run(step.commands)
+      t.true(printed.includes(step.output), `${step.commands}\nprinted:\n${printed}`)
+      if (step.commands.includes(last)) return printed
+    }
+    throw new Error(`no further block has ${last}`)
   }
-  return { shell, run }
+  const take: Reader['take'] = text => {
+    const commands = steps.shift()?.commands ?? ''
+    if (!commands.includes(text)) throw new Error(`the next block lacks ${text}:\n${commands}`)
+    return commands
+  }
+  return { t, shell, run, follow, take, readFile: name => readFileSync(join(home, 'shop', name), 'utf8') }
 }
