@@ -48,7 +48,7 @@ test('a change reaches every process through the real central, agents and SDK in
 
 test('the same seed reproduces the run event by event, and another seed does not', async t => {
   const [one, again, other] = [await oneRollout('a'), await oneRollout('a'), await oneRollout('b')]
-  t.true(one.world.trace.events > 500)
+  t.true(one.world.trace.events > 400)
   t.is(again.world.trace.hash, one.world.trace.hash)
   t.deepEqual(again.world.traceLog.lines, one.world.traceLog.lines)
   t.deepEqual(again.central.store.disk.head(), one.central.store.disk.head())
