@@ -160,7 +160,14 @@ export class BindingSync {
     const untestable = (upgrade?.untestable ?? []).map(
       id => [id, whyNotHeld(upgrade?.record.others)] as const,
     )
-    return { copies, held, untestable, targets: await this.#copies.store(copies, stored, workloads, true) }
+    const isChanging = upgrade?.isQuiet === false
+    return {
+      copies,
+      held,
+      untestable,
+      isChanging,
+      targets: await this.#copies.store(copies, stored, workloads, true),
+    }
   }
 
   async #read(delivery: Delivery, isStaging = false): Promise<Reading> {

@@ -35,6 +35,8 @@ export interface StagedCopies {
   readonly copies: readonly Copy[]
   /** Those that exist in the cluster. */
   readonly targets: readonly Copy[]
+  /** A deploy tool may still be writing an upgrade. */
+  readonly isChanging?: boolean
   /** The IDs of the workloads that must not wait for a canary, each with the reason. */
   readonly untestable?: readonly (readonly [id: string, why: string])[]
   /** The held Deployments, with the template to test. `isUpgrade`: that template came with the candidate's edit. */
@@ -132,6 +134,10 @@ export class Canary {
     const wanted = canaryPodOf(deployment, staged, { label: this.#label, revision, forMs })
     const pods = await this.#namespace.selectedBy('Pod', [deployment])
     const pod = pods.find(({ metadata }) => metadata.name === wanted.metadata.name)
+    // A replacement could get only the first objects of the next upgrade.
+    const hasEarlier = pods.some(one => one.metadata.labels?.[CANARY_LABEL] === this.#label && isLive(one))
+    if (pod === undefined && hasEarlier && staged.isChanging === true)
+      return { why: 'the canary pod: its upgrade has just changed', isFinal: false, isExternal: true }
     const ready = pods.filter(one => isPodOf(deployment, one) && isLive(one) && isReady(one))
     // A pod that was drained, preempted or has expired is replaced.
     await this.sweep(pod === undefined || isLive(pod) ? wanted.metadata.name : undefined)

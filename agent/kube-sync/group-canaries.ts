@@ -74,12 +74,19 @@ export class GroupCanaries {
     const staged = new Map<string, StagedCopies>()
     for (const [{ namespace }, sync] of this.#stagers) {
       if (!this.#canaries.some(({ binding }) => binding.namespace === namespace)) continue
-      const { copies = [], targets = [], held = [], untestable = [] } = staged.get(namespace) ?? {}
+      const {
+        copies = [],
+        targets = [],
+        held = [],
+        untestable = [],
+        isChanging,
+      } = staged.get(namespace) ?? {}
       const own = await sync.stage(delivery)
       staged.set(namespace, {
         copies: [...copies, ...own.copies],
         targets: [...targets, ...own.targets],
         held: [...held, ...(own.held ?? [])],
+        isChanging: isChanging === true || own.isChanging === true,
         untestable: [...untestable, ...(own.untestable ?? [])],
       })
     }

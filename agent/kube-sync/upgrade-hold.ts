@@ -44,7 +44,7 @@ export interface HoldRecord extends ReleaseRecord {
 }
 
 /** What one pass knows about the upgrade. */
-export interface Upgrade extends Decision, Pick<Observation, 'present' | 'result' | 'deploys'> {
+export interface Upgrade extends Decision, Pick<Observation, 'present' | 'result' | 'deploys' | 'isQuiet'> {
   readonly record: HoldRecord
   readonly original: Source
   readonly originalSecret: Source | undefined
@@ -170,6 +170,7 @@ export class UpgradeHold {
       record: { ...record, others: withoutEndedUpgrade(others, decision) },
       unheld: isPending ? due.filter(one => isLate || this.#isBypassed(one)).map(idOf) : [],
       untestable: isEdited && !isPending ? due.map(idOf) : [],
+      isQuiet,
       waiting,
       defersEdits,
       original,
