@@ -37,7 +37,7 @@ The doctor claims only that a change which crashes *those* processes, or fails *
 | \`verified\` | gets a file or a reload, and has a \`--verify\` command. The doctor cannot know whether that command proves the load. A key that is in no file reaches the program only at its next start. |
 | \`unverified\` | gets a file or a reload, without that command. |
 | \`never\` | has only variables, and keeps running. A signal does not change variables. |
-| \`unknown\` | runs under a \`konor run\` that is too old to report this. It raises no finding about its loads. |
+| \`unknown\` | has not reported how it loads values. It raises no finding about its loads. |
 
 A job's note names each \`unverified\` and \`never\` service as untested, even if the risk is accepted. The job's state and exit code do not change.
 The note describes the services that run now, so it ends when you fix them.
@@ -45,7 +45,7 @@ The note describes the services that run now, so it ends when you fix them.
 The rate is the mean of the last hour over all online nodes. It omits health probes. An agent reports a new figure only if it differs by a quarter, and at most once an hour after its first two hours.
 Requests are counted only under \`watchRequests\`.
 
-A rollout judges a service's requests once one wave has had ten of them within three minutes. The doctor applies that threshold to the busiest three minutes of the last day.
+A rollout judges a service's requests once one wave has had [enough of them](rollouts/requests.md#enough-requests). The doctor applies that threshold to the busiest period of the last day.
 If no single node reaches it, the doctor adds up the hourly rates of a wave's nodes. Failed requests do not count, because no change can look worse than they do.
 With one request each minute, a rollout still stops a change that fails nearly all of them, so the doctor only warns.
 A group remembers such a period on one node for a day, also after a deploy or a restart of the agent. In a quiet hour, a change can still pass on uptime alone, and its job's note then reports that.

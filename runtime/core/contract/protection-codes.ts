@@ -41,7 +41,7 @@ export const GROUP_CODES = {
     warn: 'A service gets a file or a reload, and neither a restart nor `--verify` confirms the load. Accept this if the program watches its files.',
   },
   uncounted: {
-    fail: 'In the last day, a service never had the ten requests within three minutes that a rollout needs from one wave.',
+    fail: 'In the last day, a service never had the requests that a rollout needs from one wave.',
     warn: 'The same in a group that a protected group waits for, or with a request each minute on one node. Or a service cannot count on some nodes, over a tenth of its logged requests are unreadable, its counts ended with a change or a restart, or its agents do not report them.',
     note: 'A service has been idle for an hour or since a deploy, or has no requests on some nodes.',
   },
