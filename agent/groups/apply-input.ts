@@ -1,7 +1,9 @@
 import type { DesiredState } from '../../actors/domain/desired-state.ts'
 import type { Generation } from '../../actors/domain/revision.ts'
 import {
+  type ActiveGeneration,
   type CommittedProof,
+  compareGenerations,
   generationsOf,
   type GroupRecord,
   type HeldGeneration,
@@ -33,7 +35,7 @@ import {
   withSilence,
 } from './process-table.ts'
 import { restoredBake, withLiveness, withoutUnlisted } from './bake.ts'
-import { newBootLoopGuard } from './boot-loop-guard.ts'
+import { BOOT_LOOP_CRASHES, newBootLoopGuard } from './boot-loop-guard.ts'
 import { candidateState, servedState } from './group-views.ts'
 import { followCandidateCrashes, keepCommittedCrashes } from './candidate-crashes.ts'
 import { restoredLoops } from './crash-counts.ts'
@@ -122,10 +124,7 @@ function onWoken(draft: Draft): void {
   })
 }
 
-/**
- * After a restart, serves the last applied generation. Anything newer waits for central, except a mitigation that
- * broken processes have delayed.
- */
+/** After a restart, serves the last applied generation. Anything newer waits for central, except a mitigation. */
 function onBooted(draft: Draft, input: InputOf<'BOOTED'>): void {
   const { active, member, programs, bake, exposure, lease } = draft.state.record
   change(draft, {
@@ -142,13 +141,41 @@ function onBooted(draft: Draft, input: InputOf<'BOOTED'>): void {
     obtainLocally(draft, active)
     return
   }
-  if (!input.recovered && active.outcome === 'pending' && oldFaultsFor(draft.state, active).length > 0) {
-    change(draft, { applying: openRound(active.activation, Infinity, [], undefined, draft.state.absences) })
+  if (!input.recovered && active.outcome === 'pending' && resumeMitigation(draft, active)) {
     obtainLocally(draft, active)
     return
   }
   const reason = input.recovered ? 'corrupt-state' : 'restart-before-applied'
   change(draft, { falling: { from: active.revision, reason, quarantine: null, unreadable: new Set() } })
+}
+
+/**
+ * Reopens the round of a pending generation if a fallback would lose a mitigation, and returns whether it did. The
+ * mitigation may be what crashed the host, so the restarts are limited, unless a process was already broken.
+ */
+function resumeMitigation(draft: Draft, active: ActiveGeneration): boolean {
+  const { record, inherited, absences } = draft.state
+  const { activation } = active
+  if (oldFaultsFor(draft.state, active).length > 0) {
+    change(draft, { applying: openRound(activation, Infinity, [], undefined, absences) })
+    return true
+  }
+  const count = record.resumes + 1
+  if (!addsMitigation(record, active) || count >= BOOT_LOOP_CRASHES) return false
+  change(draft, {
+    applying: openRound(activation, Infinity, [], inherited, absences),
+    inherited: new Map(),
+    guard: newBootLoopGuard(draft.now.monotonicMs),
+    resumed: { activation, count },
+  })
+  return true
+}
+
+/** Whether the generation has a mitigation that the last applied one lacks. */
+function addsMitigation({ mitigation, good }: GroupRecord, generation: HeldGeneration): boolean {
+  const has = (one: HeldGeneration | null): boolean =>
+    mitigation !== null && one !== null && compareGenerations(mitigation.generation, one) <= 0
+  return has(generation) && !has(good)
 }
 
 /** Whether the generation was applied and then crashed its processes, with nothing older to fall back to. */

@@ -4,8 +4,8 @@ export const BOOT_LOOP_WINDOW_MS = 30_000
 export const BOOT_LOOP_CRASHES = 3
 
 /**
- * Tracks crashes since the last activation that central requested. Null after a restart or a fallback, when no
- * revision can be blamed.
+ * Tracks crashes since the last activation that central requested. Null after a fallback, when no revision can be
+ * blamed. Also null after a restart, unless that resumes a mitigation.
  */
 export interface BootLoopGuard {
   readonly activatedAtMs: number

@@ -119,6 +119,8 @@ export interface GroupState {
   readonly exposure: Exposure | null
   /** The next write stores it. */
   readonly mitigation: GroupRecord['mitigation']
+  /** The pending activation that this start of the agent has kept, and the record's next `resumes`. */
+  readonly resumed: { readonly activation: number; readonly count: number } | null
   /** When an instance that has not answered the mitigation's poll counts as hung. Infinity afterwards. */
   readonly probeDueMs: number
   /** The group's old faults that this node has begun to show, and when each is excused here. */
@@ -210,6 +212,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     failedRound: null,
     exposure: null,
     mitigation: record.mitigation,
+    resumed: null,
     probeDueMs: Infinity,
     spreading: [],
     brokenAtActivation: [],
@@ -370,13 +373,15 @@ function safeguards(
   state: GroupState,
   record: GroupRecord,
   cause?: WriteCause,
-): Pick<GroupRecord, 'exposure' | 'lease'> {
-  const { exposure, isolation, registrations, preparing, bake, isStopping } = state
+): Pick<GroupRecord, 'exposure' | 'lease' | 'resumes'> {
+  const { exposure, isolation, registrations, preparing, bake, resumed, isStopping } = state
+  const isResumed = record.active?.outcome === 'pending' && record.active.activation === resumed?.activation
+  const resumes = isResumed && !isStopping ? resumed.count : 0
   const leaseMs = leaseMsOf(state, record.active)
   const isolatedSinceWallMs = isolation === null || isolation.is === 'recent' ? null : isolation.wallMs
   const lease = leaseMs === undefined ? null : { leaseMs, isolatedSinceWallMs }
   if (exposure === null || refusalOf(record, exposure.candidate) !== undefined)
-    return { exposure: null, lease }
+    return { exposure: null, lease, resumes }
   const isActive = sameGeneration(record.active, exposure.candidate)
   const isPreparing = cause === 'reserve' || preparing !== null
   const reached = [...registrations.values()]
@@ -388,16 +393,15 @@ function safeguards(
   const starting = isActive && cause === 'activate' ? reached : []
   const stored = storedExposure(exposure, running, starting)
   // After a restart, a process can get the active candidate before central offers it again.
-  return { exposure: isActive || stored.services.length + stored.running.length > 0 ? stored : null, lease }
+  const isNeeded = isActive || stored.services.length + stored.running.length > 0
+  return { exposure: isNeeded ? stored : null, lease, resumes }
 }
 
-/** Whether the record on disk has the current exposure and lease. */
+/** Whether the record on disk has the current exposure, lease and count of resumes. */
 export function areSafeguardsStored(state: GroupState): boolean {
   const { record } = state
-  const { exposure, lease } = safeguards(state, record)
-  return (
-    !record.member || (isDeepStrictEqual(exposure, record.exposure) && isDeepStrictEqual(lease, record.lease))
-  )
+  const { exposure, lease, resumes } = record
+  return !record.member || isDeepStrictEqual(safeguards(state, record), { exposure, lease, resumes })
 }
 
 /** Returns the processes whose crashes do not count against an ordinary change, because other nodes test it. */

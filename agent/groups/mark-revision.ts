@@ -5,7 +5,7 @@ import { candidateOf, type GroupState } from './group-state.ts'
 /** Returns the mark of the active generation, or of the candidate. */
 export function markOf(state: GroupState, generation: HeldGeneration): RevisionMark | undefined {
   const { desire, record } = state
-  if (desire?.immediate?.includes(generation.revision) === true) return { kind: 'immediate' }
+  if (isImmediate(state, generation)) return { kind: 'immediate' }
   if (bakeMsOf(state, generation) > 0)
     return {
       kind: 'trial',
@@ -14,6 +14,12 @@ export function markOf(state: GroupState, generation: HeldGeneration): RevisionM
     }
   const isFallback = record.fallback !== null && sameGeneration(record.active, generation)
   return isFallback ? { kind: 'immediate' } : undefined
+}
+
+/** Until a desired state arrives, the record identifies a pending mitigation. */
+function isImmediate({ desire, record, mitigation }: GroupState, generation: HeldGeneration): boolean {
+  if (desire !== null) return desire.immediate?.includes(generation.revision) === true
+  return record.active?.outcome === 'pending' && sameGeneration(mitigation?.generation ?? null, generation)
 }
 
 /** After a restart of the agent, the stored rules apply until central sends them again. */

@@ -154,6 +154,8 @@ export const PINNED_PROCESSES_MAX = 64
  *     or one rejects         8 rejected  7     6         8 is in `refused`
  *     or the agent restarts  7 applied   7     6         `fallback` is from 8, `pinned` stays
  *
+ * If 8 is a mitigation, a restart leaves it pending.
+ *
  * `groups/group-core.laws.slow.test.ts` checks these invariants:
  *
  * - `active.activation <= activation`. It is less if a number is reserved for preparing processes.
@@ -186,6 +188,8 @@ export interface GroupRecord {
   readonly exposure: StoredExposure | null
   readonly lease: StoredLease | null
   readonly mitigation: StoredMitigation | null
+  /** How many starts of the agent in a row have kept a pending mitigation. A clean stop resets it. */
+  readonly resumes: number
   /** The crash loops among `programs`, each with the time of a recent crash. */
   readonly loops: readonly { readonly process: string; readonly crashedAtWallMs: number }[]
   /** The processes whose crash loop predates the active generation, while central excuses the node. */
@@ -222,6 +226,7 @@ export function emptyRecord(group: string, activation = 0): GroupRecord {
     exposure: null,
     lease: null,
     mitigation: null,
+    resumes: 0,
     loops: [],
     excusedLoops: [],
     retried: null,
