@@ -40,6 +40,7 @@ import { excuseStop, mayBeUnhealthy } from './old-faults.ts'
 import { isLeaving, queueRestart, withReplacement } from './restart-turns.ts'
 import type { Registration } from './group-service.ts'
 import { answerRounds } from './failed-round.ts'
+import { countWorkerFailure, sharesCountedCrash } from './pool-crashes.ts'
 import { withEnd } from './process-ends.ts'
 
 /** Inputs from local processes. */
@@ -257,7 +258,11 @@ function onDisconnected(draft: Draft, registration: Registration, isBehind = fal
     record.active !== null && isRunByAnother(programs, registration, record.active.activation)
   if (guard !== null && !hasOtherInstance && !isBehind)
     change(draft, { guard: withCrash(guard, process, instance, nowMs) })
-  leaveBake(draft, registration, bake => withDisconnect(bake, registration, draft.now, !isBehind))
+  const left = programs.connected.get(instanceKey(registration))
+  const isCrash = !isBehind && !(left !== undefined && sharesCountedCrash(draft.state, left))
+  leaveBake(draft, registration, bake => withDisconnect(bake, registration, draft.now, isCrash))
+  if (left?.status?.state === 'failed' && !isBehind && hasInstance(draft.state.programs.connected, process))
+    countWorkerFailure(draft, left)
 }
 
 /** An instance has just left. `withLastGone` applies if it had no sibling. */

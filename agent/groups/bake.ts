@@ -54,7 +54,10 @@ type Run =
       readonly upSinceMs: number | null
       readonly wallMs: number
       readonly dueMs: number
-      /** False on a stand-in. Also false after an agent restart, when `exposure.ts` decides whether it crashed. */
+      /**
+       * False on a stand-in, and if the crash of its pool is already counted. Also false after an agent restart, when
+       * `exposure.ts` decides whether it crashed.
+       */
       readonly isCrash: boolean
     }
   /** Not running. A process that is not a service is dropped at `dueMs`. For a service, the grace ends then. */
@@ -100,6 +103,18 @@ export function withCrashesAdded(bake: Bake, process: string, added: number): Ba
   const known = bake.processes.get(process)
   if (known === undefined || added === 0) return bake
   return withProcess(bake, process, { ...known, isService: true, crashes: known.crashes + added })
+}
+
+/** A worker has failed while a sibling stays connected. The pool's uptime starts again. */
+export function withWorkerFailure(bake: Bake, process: string, isCrash: boolean, now: Now): Bake {
+  const known = bake.processes.get(process)
+  if (known === undefined) return bake
+  let { run } = known
+  if (run.is === 'starting') run = { is: 'starting', dueMs: run.dueMs }
+  else if (run.is === 'unhealthy') run = { ...run, upMs: 0 }
+  else run = { is: 'baking', upSinceMs: now.monotonicMs }
+  const crashes = known.crashes + Number(isCrash)
+  return withProcess(bake, process, { ...known, isService: true, crashes, run })
 }
 
 /** Forgets the crashes of an excused process, which would otherwise fail the node as soon as it has recovered. */

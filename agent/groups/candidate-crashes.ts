@@ -26,7 +26,8 @@ export function followCandidateCrashes(draft: Draft): void {
       ? draft.state.crashes
       : withoutCrashesSince(draft.state.crashes, before.crashes, before.loops)
   const candidate = candidateOf(draft.state)
-  const loops = loopingProcesses(crashes, draft.now.monotonicMs - BOOT_LOOP_WINDOW_MS)
+  const atMs = draft.now.monotonicMs
+  const loops = loopingProcesses(crashes, atMs - BOOT_LOOP_WINDOW_MS)
   const isCandidate = candidate !== null && sameGeneration(candidate, record.active)
-  change(draft, { crashes, beforeCandidate: isCandidate ? { candidate, crashes, loops } : null })
+  change(draft, { crashes, beforeCandidate: isCandidate ? { candidate, atMs, crashes, loops } : null })
 }

@@ -24,6 +24,18 @@ interface CrashCount {
   readonly loopsUntilMs?: number | undefined
   /** A lost connection. It is a crash unless the instance reconnects before `dueMs` (monotonic). */
   readonly lost?: LostConnection | undefined
+  readonly workers?: WorkerFailures | undefined
+}
+
+/** The instances that failed while a sibling kept the process up. They form no loop. See `pool-crashes.ts`. */
+export interface WorkerFailures {
+  readonly total: number
+  /** The monotonic times of the latest ones, oldest first. */
+  readonly recentMs: readonly number[]
+  /** The monotonic time of the last one that a bake counted as a crash. */
+  readonly countedAtMs?: number
+  /** The message of the latest one. */
+  readonly said: string | undefined
 }
 
 interface LostConnection {
@@ -39,9 +51,20 @@ export function withLostConnection(
   { process, instance }: Registration,
   now: Now,
 ): CrashCounts {
-  const lost = { instance, dueMs: now.monotonicMs + GONE_AFTER_MS }
+  return withFields(counts, process, { lost: { instance, dueMs: now.monotonicMs + GONE_AFTER_MS } })
+}
+
+export function withWorkerFailures(
+  counts: CrashCounts,
+  process: string,
+  workers: WorkerFailures,
+): CrashCounts {
+  return withFields(counts, process, { workers })
+}
+
+function withFields(counts: CrashCounts, process: string, fields: Partial<CrashCount>): CrashCounts {
   const others = [...counts].filter(([name]) => name !== process).slice(1 - NAMES_MAX)
-  return new Map(others).set(process, { count: 0, ...counts.get(process), lost })
+  return new Map(others).set(process, { count: 0, ...counts.get(process), ...fields })
 }
 
 /** An instance connected. A newly started one shows that its predecessor crashed. */
@@ -61,7 +84,7 @@ function withCrash(known: CrashCount, { dueMs: atMs, isRolledBack }: LostConnect
   if (isRolledBack) return { ...known, count: count + 1, lastMs: atMs, lost: undefined }
   const gapMs = first === -Infinity ? Infinity : Math.max(last - first, atMs - last)
   const loopsUntilMs = gapMs <= LOOP_GAP_MAX_MS ? atMs + loopEndMs(gapMs) : undefined
-  return { count: count + 1, recentMs: [last, atMs], lastMs: atMs, loopsUntilMs }
+  return { count: count + 1, recentMs: [last, atMs], lastMs: atMs, loopsUntilMs, workers: known.workers }
 }
 
 /**
@@ -76,6 +99,7 @@ export function withoutCrashesSince(
   const without = (process: string, known: CrashCount): CrashCount => ({
     ...known,
     recentMs: before.get(process)?.recentMs ?? [],
+    workers: before.get(process)?.workers,
     loopsUntilMs: undefined,
     lost: known.lost && { ...known.lost, isRolledBack: true },
   })

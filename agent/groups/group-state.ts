@@ -76,6 +76,8 @@ export interface GroupState {
   /** The crashes and the looping processes at the activation of a candidate, until it commits or is rolled back. */
   readonly beforeCandidate: {
     readonly candidate: HeldGeneration
+    /** Monotonic milliseconds. */
+    readonly atMs: number
     readonly crashes: CrashCounts
     readonly loops: readonly string[]
   } | null

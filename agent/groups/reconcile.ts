@@ -175,7 +175,7 @@ function checkBake(draft: Draft): void {
       return quarantine(draft, process, 'unhealthy', `${process} did not recover during the bake: ${why}`)
     return quarantine(draft, process, failure.is, `${process} started and did not acknowledge in time`)
   }
-  const output = lastOutputOf(programs, process)
+  const output = lastOutputOf(programs, process) ?? draft.state.crashes.get(process)?.workers?.said
   const details = output === undefined ? '' : `: ${output}`
   quarantine(draft, process, failure.is, crashText(process, failure.crashes) + details)
 }

@@ -32,6 +32,7 @@ class Welcoming:
         self.left: SimpleQueue[bool] = SimpleQueue()
         self.reports: SimpleQueue[dict[str, Any]] = SimpleQueue()
         self.acks: SimpleQueue[dict[str, Any]] = SimpleQueue()
+        self.statuses: SimpleQueue[dict[str, Any]] = SimpleQueue()
         self.may_welcome = threading.Event()
         self.may_welcome.set()
         self._clients: list[socket.socket] = []
@@ -56,6 +57,8 @@ class Welcoming:
                     self.hellos.put(request)
                     self.may_welcome.wait()
                     answer["groups"] = {"g": {**STATE, "values": {"limit": 5}}}
+                if request["op"] == "status":
+                    self.statuses.put(request)
                 _send(client, answer)
                 if request["op"] == "report":
                     self.reports.put(request)
@@ -226,7 +229,7 @@ class Honest(unittest.TestCase):
 
 class Ends(unittest.TestCase):
     SCRIPT = """
-import os, sys, time
+import os, signal, sys, time
 import konorkestra.sync
 
 konor = konorkestra.sync.connect("g", "p", socket=sys.argv[1], require=True)
@@ -243,6 +246,17 @@ if sys.argv[2] == "exit":
     exit("unknown provider")
 if sys.argv[2] == "raise":
     raise ValueError("of the program")
+if sys.argv[2] == "abort":
+    signal.signal(signal.SIGABRT, lambda *_: sys.exit(1))
+    try:
+        signal.raise_signal(signal.SIGABRT)
+    except SystemExit:
+        sys.exit(0)
+if sys.argv[2] == "recycled":
+    try:
+        exec("raise ValueError('of a request')", {"__name__": "shop"})
+    except ValueError as error:
+        sys.last_value = error.with_traceback(error.__traceback__.tb_next)
 """
 
     def test_a_program_that_ends_in_good_order_leaves_and_one_that_fails_has_died(self) -> None:
@@ -251,3 +265,15 @@ if sys.argv[2] == "raise":
                 command = [sys.executable, "-c", self.SCRIPT, path, how]
                 subprocess.run(command, check=False, stderr=subprocess.DEVNULL, timeout=60)
                 self.assertEqual(agent.left.qsize(), leaving)
+
+    def test_only_a_program_that_fails_announces_a_failure(self) -> None:
+        with an_agent() as (agent, path):
+            for how in ("end", "recycled", "raise", "fail", "abort"):
+                command = [sys.executable, "-c", self.SCRIPT, path, how]
+                subprocess.run(command, check=False, stderr=subprocess.DEVNULL, timeout=60)
+            statuses = [agent.statuses.get(timeout=10) for _ in range(3)]
+            self.assertEqual({status["state"] for status in statuses}, {"failed"})
+            self.assertEqual(
+                [status["said"] for status in statuses],
+                ["uncaught ValueError", "exited with an error", "aborted by SIGABRT, as after a worker timeout"],
+            )

@@ -352,6 +352,11 @@ class Client:
         self._await(lambda: feed.is_over, BYE_S)
         return True
 
+    def _announce_failure(self, reason: str) -> None:
+        """Lets the agent distinguish this exit from that of a recycled worker."""
+        if not self._closed and self._feed is not None and self._here[0]:
+            self._feed.announce_failure(reason)
+
     def _await(self, is_done: Callable[[], bool], longest_s: float) -> None:
         """Waits for word of the agent, in the way of the program's threads."""
         bell, until = Bell(), time.monotonic() + longest_s

@@ -187,6 +187,14 @@ class Feed:
                 connection.send("requests", group=self._address.group, counts=counts)
             connection.send("bye")
 
+    def announce_failure(self, reason: str) -> None:
+        connection = self._connection
+        if connection is not None and connection is self._greeted:
+            unhealthy = self.unhealthy
+            masked = self._secrets.mask(unhealthy) if unhealthy and self._secrets is not None else unhealthy
+            fields = {**status_fields(masked), "state": "failed", "said": reason}
+            connection.send("status", group=self._address.group, **fields)
+
     def break_off(self) -> None:
         connection = self._connection
         if connection is not None:

@@ -7,6 +7,7 @@ import builtins
 import functools
 import mmap
 import os
+import signal
 import sys
 import threading
 import weakref
@@ -24,6 +25,7 @@ class Living(Protocol):
 
     def _after_fork(self) -> None: ...
     def _leave(self) -> bool: ...
+    def _announce_failure(self, reason: str) -> None: ...
 
 
 THREADS_SLEPT = "Python's threads were blocked, or the process was suspended"
@@ -78,15 +80,22 @@ def _watch_uwsgi() -> None:
 _has_ended_well = True
 """A script that reaches its last line has; only `sys.exit` with another code than 0 says that it has not."""
 
+_was_aborted = False
+"""The handler of SIGABRT has exited with an error. Gunicorn ends a hung worker so, catches that, and exits with 0."""
+
 
 def _noting_exit(leave: Callable[..., NoReturn]) -> Callable[..., NoReturn]:
     """Python tells nobody with which code a program ends, and one that fails has to count as dead."""
 
     @functools.wraps(leave)
     def exit(status: Any = None, /) -> NoReturn:
-        global _has_ended_well
+        global _has_ended_well, _was_aborted
         if threading.current_thread() is threading.main_thread():
-            _has_ended_well = status is None or status == 0
+            _has_ended_well = not _was_aborted and (status is None or status == 0)
+            on_abort = getattr(signal.getsignal(signal.SIGABRT), "__code__", None)
+            caller = sys._getframe().f_back
+            if not _has_ended_well and caller is not None and caller.f_code is on_abort:
+                _was_aborted = True
         leave(status)
 
     return exit
@@ -98,6 +107,20 @@ def _leave_at_exit() -> None:
     if isinstance(ended_by, KeyboardInterrupt) or (ended_by is None and _has_ended_well):
         for client in list(_clients):
             client._leave()
+    elif (reason := _failure_of(ended_by)) is not None:
+        for client in list(_clients):
+            client._announce_failure(reason)
+
+
+def _failure_of(error: BaseException | None) -> str | None:
+    """Returns why the program fails, if it certainly does. The text of an error may have a secret, so it is omitted."""
+    # uWSGI also leaves the error of a request in `sys.last_value`, and may recycle that worker much later.
+    trace = error.__traceback__ if error is not None else None
+    if trace is not None and trace.tb_frame.f_globals.get("__name__") in ("__main__", "runpy"):
+        return f"uncaught {type(error).__name__}"
+    if _was_aborted:
+        return "aborted by SIGABRT, as after a worker timeout"
+    return None if _has_ended_well else "exited with an error"
 
 
 if hasattr(os, "register_at_fork"):  # Windows has no fork.
