@@ -79,11 +79,16 @@ function evaluateRule(rule: Rule | undefined, scope: Scope): unknown {
   return rule === undefined ? null : rule.evaluate(scope)
 }
 
-/** `contains` for a constant list of texts. A number matches each text that converts to it. */
+/** `contains` for a constant list of texts. A number matches each text that spells it. */
 function membership(operand: Rule['evaluate'], texts: readonly string[]): Rule['evaluate'] {
-  const members = new Set<unknown>([...texts, ...texts.map(coerceToNumber)])
+  const members = new Set<unknown>([...texts, ...texts.map(numberOfItem)])
   members.delete(NaN)
   return scope => members.has(operand(scope))
+}
+
+/** In flagd, text that is not numeric is 0, so the attribute 0 is in `[de, fr]`. NaN matches nothing. */
+function numberOfItem(item: unknown): number {
+  return typeof item === 'string' ? (parseNumber(item) ?? NaN) : coerceToNumber(item)
 }
 
 function variable(given: unknown, path: Rule['evaluate']): Rule['evaluate'] {
@@ -264,7 +269,7 @@ function contains(within: unknown, value: unknown): boolean {
       )
     }
     if (isFields(item) && isFields(value)) throw new RuleError('maps cannot be compared')
-    return (typeof value === 'number' ? coerceToNumber(item) : item) === value
+    return (typeof value === 'number' ? numberOfItem(item) : item) === value
   }
   return Array.isArray(within) && within.some(matches)
 }

@@ -15,7 +15,7 @@ const bucketOf = (value: JsonValue): JsonValue => ({ fractional: [value, ...BUCK
 const is = (rule: JsonValue, value: JsonValue): JsonValue => ({ '===': [rule, value] })
 const FAILS = 'PARSE_ERROR'
 
-/** Each row has a rule, a context and flagd's variant or error. The default variant is `none`. */
+/** Each row has a rule, a context and the variant or error. The default variant is `none`. */
 const TABLE: readonly (readonly [JsonValue, Context, string])[] = [
   [{ '==': [a, false] }, {}, 'false'],
   [{ '==': [a, 0] }, {}, 'false'],
@@ -57,7 +57,6 @@ const TABLE: readonly (readonly [JsonValue, Context, string])[] = [
   [{ in: [a, ['17', '18']] }, { a: 18 }, 'true'],
   [{ in: [a, [17, 18]] }, { a: '18' }, 'false'],
   [{ in: [a, ['1', 'true']] }, { a: true }, 'false'],
-  [{ in: [a, ['de', 'fr']] }, { a: 0 }, 'true'],
   [{ in: [a, ['de', 'fr']] }, { a: ['de'] }, 'false'],
   [{ in: [a, ['de', 'fr']] }, { a: 'constructor' }, 'false'],
   [{ in: [a, ['de', b]] }, { a: 'fr', b: 'fr' }, 'true'],
@@ -73,6 +72,13 @@ const TABLE: readonly (readonly [JsonValue, Context, string])[] = [
   [{ sem_ver: [a, '^', '1.0.0'] }, { a: 'V1.2' }, 'true'],
   [{ '<': [1.7e9, { var: '$flagd.timestamp' }, 1e10] }, { $flagd: 'replaced' }, 'true'],
   [{ var: 'a' }, { a: 'unknown' }, 'GENERAL'],
+  // flagd converts text that is not numeric to 0, so it gives true for the first four.
+  [{ in: [a, ['de', 'fr']] }, { a: 0 }, 'false'],
+  [{ in: [a, ['', ' ']] }, { a: 0 }, 'false'],
+  [{ in: [a, ['de', 1]] }, { a: 0 }, 'false'],
+  [{ in: [a, b] }, { a: 0, b: ['de', 'fr'] }, 'false'],
+  [{ in: [a, b] }, { a: 0, b: ['de', '0.0'] }, 'true'],
+  [{ in: [a, ['de', 0]] }, { a: 0 }, 'true'],
 ]
 
 function caseOf(key: string, targeting: JsonValue, contexts: readonly Context[]): RuleCase {
@@ -115,7 +121,12 @@ const joined = (list: JsonValue): JsonValue =>
 const each = (operators: string, ...args: JsonValue[]): JsonValue[] =>
   operators.split(' ').map(operator => ({ [operator]: args }))
 
-/** Every operator with every pair of operands. flagd's own resolver gives the results. */
+/** Whether `in` may look for the number 0, which flagd finds in any text that is not numeric. */
+export function searchesForZero({ entry }: RuleCase, context: Context): boolean {
+  return JSON.stringify(entry).includes('"in":') && Object.values(context).flat().includes(0)
+}
+
+/** Every operator with every pair of operands. flagd's own resolver gives the results, except in a search for 0. */
 export const OPERAND_CASES = [
   ...each('== != === !== < <= > >= in starts_with ends_with and or', a, b),
   ...each('< <=', a, b, 2),

@@ -3,7 +3,9 @@ package konorprovider
 import (
 	"encoding/json"
 	"errors"
+	"math"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -16,8 +18,12 @@ import (
 	"github.com/open-feature/flagd/core/pkg/logger"
 )
 
-// inSet replaces `in` for a constant list of texts. Its arguments are the operand and the ID of a set.
-const inSet = "konorkestra_in_set"
+const (
+	// inSet replaces `in` for a constant list of texts. Its arguments are the operand and the ID of a set.
+	inSet = "konorkestra_in_set"
+	// inValue replaces every other `in`.
+	inValue = "konorkestra_in"
+)
 
 var (
 	// sets maps an ID to a map[any]bool. The engine accepts only JSON in a rule, so a rule cannot hold its sets.
@@ -39,7 +45,41 @@ var registerOperators = sync.OnceFunc(func() {
 		}
 		return false
 	})
+	jsonlogic.AddOperator(inValue, func(values, _ any) any {
+		args := values.([]any)
+		if text, ok := args[1].(string); ok {
+			return strings.Contains(text, args[0].(string))
+		}
+		items, _ := args[1].([]any)
+		return slices.ContainsFunc(items, func(item any) bool { return matches(item, args[0]) })
+	})
 })
+
+// matches takes an item that is a list as a range of numbers. The engine turns a panic into the rule's error.
+func matches(item, value any) bool {
+	if bounds, ok := item.([]any); ok {
+		low, high := bounds[0], bounds[1]
+		return numberOf(value, 0) >= numberOf(low, 0) && numberOf(value, 0) <= numberOf(high, 0)
+	}
+	if number, ok := value.(float64); ok {
+		// In the engine, text that is not numeric is 0, so the attribute 0 is in [de, fr]. NaN matches nothing.
+		return numberOf(item, math.NaN()) == number
+	}
+	return item == value
+}
+
+// numberOf converts a number or a text. It returns otherwise for text that is not numeric.
+func numberOf(value any, otherwise float64) float64 {
+	text, ok := value.(string)
+	if !ok {
+		return value.(float64)
+	}
+	number, err := strconv.ParseFloat(text, 64)
+	if errors.Is(err, strconv.ErrSyntax) {
+		return otherwise
+	}
+	return number
+}
 
 // rule is a targeting rule in the parsed form of flagd's JsonLogic engine.
 type rule struct {
@@ -76,11 +116,13 @@ func (r *rule) useSets(logic any) {
 			r.useSets(given)
 		}
 		if args, _ := logic["in"].([]any); len(args) == 2 {
-			if members := setOf(args[1]); members != nil {
+			delete(logic, "in")
+			if members := setOf(args[1]); members == nil {
+				logic[inValue] = args
+			} else {
 				id := float64(lastSetID.Add(1))
 				sets.Store(id, members)
 				runtime.AddCleanup(r, func(id float64) { sets.Delete(id) }, id)
-				delete(logic, "in")
 				logic[inSet] = []any{args[0], id}
 			}
 		}
@@ -95,7 +137,7 @@ func iterates(operator string) bool {
 	return false
 }
 
-// setOf returns nil unless the value is a list of texts. A number matches each text that converts to it.
+// setOf returns nil unless the value is a list of texts. A number matches each text that spells it.
 func setOf(value any) map[any]bool {
 	items, ok := value.([]any)
 	if !ok {
@@ -107,9 +149,10 @@ func setOf(value any) map[any]bool {
 		if !ok {
 			return nil
 		}
-		// As in the engine, text that is not numeric is 0.
-		number, _ := strconv.ParseFloat(text, 64)
-		members[text], members[number] = true, true
+		members[text] = true
+		if number := numberOf(text, math.NaN()); !math.IsNaN(number) {
+			members[number] = true
+		}
 	}
 	return members
 }

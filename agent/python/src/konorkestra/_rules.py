@@ -77,9 +77,14 @@ def _call(operation: Callable[..., Any] | None, arguments: Evaluator) -> Evaluat
 
 
 def _membership(operand: Evaluator, texts: list[str]) -> Evaluator:
-    """`in` for a constant list of texts. A number matches each text that converts to it."""
-    members = {*texts, *map(number_of, texts)}
+    """`in` for a constant list of texts. A number matches each text that spells it."""
+    members = {*texts, *map(_number_of_item, texts)}
     return lambda scope: isinstance(value := operand(scope), (str, float)) and value in members
+
+
+def _number_of_item(item: Any) -> float:
+    """In flagd, text that is not numeric is 0, so the attribute 0 is in `[de, fr]`. NaN matches nothing."""
+    return parse_number(item, float("nan")) if isinstance(item, str) else number_of(item)
 
 
 def _variable(given: Any, path: Evaluator) -> Evaluator:
@@ -247,7 +252,7 @@ def _matches(item: Any, value: Any) -> bool:
         return number_of(item[0]) <= number_of(value) <= number_of(item[1])
     if isinstance(item, dict) and isinstance(value, dict):
         raise RuleError("maps cannot be compared")
-    return number_of(item) == value if isinstance(value, float) else _is_same(item, value)
+    return _number_of_item(item) == value if isinstance(value, float) else _is_same(item, value)
 
 
 def _missing(data: Any, *paths: Any) -> list[Any]:

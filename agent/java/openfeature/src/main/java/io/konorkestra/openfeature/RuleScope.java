@@ -8,6 +8,7 @@ import static io.konorkestra.openfeature.RuleValues.isTruthy;
 import static io.konorkestra.openfeature.RuleValues.listOf;
 import static io.konorkestra.openfeature.RuleValues.mismatch;
 import static io.konorkestra.openfeature.RuleValues.numberOf;
+import static io.konorkestra.openfeature.RuleValues.numberOfItem;
 import static io.konorkestra.openfeature.RuleValues.parseNumber;
 import static io.konorkestra.openfeature.RuleValues.textOf;
 import static io.konorkestra.openfeature.RuleValues.trimmed;
@@ -223,6 +224,6 @@ record RuleScope(Object data, RuleScope outer) {
       return numberOf(value) >= numberOf(range.get(0)) && numberOf(value) <= numberOf(range.get(1));
     }
     if (item instanceof Map && value instanceof Map) throw new ParseError("maps cannot be compared");
-    return value instanceof Double number ? numberOf(item) == number : Objects.equals(item, value);
+    return value instanceof Double number ? numberOfItem(item) == number : Objects.equals(item, value);
   }
 }

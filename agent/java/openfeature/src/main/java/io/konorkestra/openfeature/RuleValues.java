@@ -59,6 +59,11 @@ final class RuleValues {
     throw mismatch("a number", value);
   }
 
+  /** Converts an item of {@code in}. In flagd, text that is not numeric is 0. NaN matches nothing. */
+  static double numberOfItem(Object item) {
+    return item instanceof String text ? parseNumber(text, Double.NaN) : numberOf(item);
+  }
+
   static String textOf(Object value) {
     if (value == null || value instanceof String) return Objects.toString(value, "");
     if (!(value instanceof Double number)) throw mismatch("text", value);

@@ -16,7 +16,7 @@ final class TextList extends AbstractList<Object> {
     this.texts = texts;
     members = new HashSet<>(texts);
     // Unlike flagd, Double.equals separates -0 from 0 and matches NaN. Adding 0 turns -0 into 0.
-    for (Object text : texts) members.add(RuleValues.numberOf(text) + 0.0);
+    for (Object text : texts) members.add(RuleValues.numberOfItem(text) + 0.0);
     members.remove(Double.NaN);
   }
 
@@ -32,7 +32,7 @@ final class TextList extends AbstractList<Object> {
     return copy;
   }
 
-  /** A number matches each text that converts to it. */
+  /** A number matches each text that spells it. */
   boolean matches(Object value) {
     return value instanceof Double number ? members.contains(number + 0.0) : members.contains(value);
   }
