@@ -92,6 +92,24 @@ const storesNoLateSecret: Scenario = async (t, { ben, person, page }) => {
   await page.evaluate('sessionStorage.clear()')
 }
 
+const storesNoUncheckedCopy: Scenario = async (t, { ben, person, page }) => {
+  const set = { db: 'zq81Kd93xLm2Pw', copy: 'a', plain: 'b' }
+  await ben('PATCH', 'config/early/', { set, seal: ['db'] }, WAIT)
+  page.once('dialog', prompt => void prompt.accept())
+  await person.goTo('/config/early')
+  await button(page, 'Edit plain').click()
+  await page.getByLabel('Value of plain', { exact: true }).fill('a zebra crossing')
+  await person.waitForEditPreview()
+  await holdRequests(page, '**/api/v1/requests/preview')
+  await button(page, 'Edit copy').click()
+  await page.getByLabel('Value of copy', { exact: true }).fill('with zq81Kd93xLm2Pw')
+  await page.goto(`${person.url}/api/v1/session`)
+  const stored = await page.evaluate<string>('JSON.stringify({ ...sessionStorage })')
+  t.regex(stored, /zebra/)
+  t.notRegex(stored, /zq81/)
+  await page.evaluate('sessionStorage.clear()')
+}
+
 const explainsAWithdrawnReview: Scenario = async (t, { ben, person, page }) => {
   await ben('POST', 'apply', sealing('/pay'), WAIT)
   const release = await holdRequests(page, '**/api/v1/schemas/pay')
@@ -127,6 +145,7 @@ testInBrowser('a late response discards no input and no review', (t, chromium) =
     keepsAReview,
     parsesOptionsAtOnce,
     storesNoLateSecret,
+    storesNoUncheckedCopy,
     explainsAWithdrawnReview,
     followsPermissions,
   ]),

@@ -56,6 +56,27 @@ test('a sealed value opens as plain text, stays sealed, and is printed only with
   t.deepEqual([await valueOf('pin'), left()], ['tiger-3', []])
 })
 
+test('a text that gains a copy of a sealed value is sealed, and the copy is not printed', async t => {
+  const { root, edit, valueOf } = await start(t)
+  await root(
+    'PATCH',
+    'config/shop/',
+    { set: { pin: 'zq81Kd93xLm2Pw' }, seal: ['pin'] },
+    { prefer: 'wait=60' },
+  )
+  const { code, out, err } = await edit('echo "; with zq81Kd93xLm2Pw" >> "$1"', 'etc/app.ini')
+  t.is(code, 0, err)
+  t.regex(await valueOf('etc/app.ini'), /zq81/)
+  const reads = await Promise.all(
+    ['config/shop/', 'history/shop?changes=true', 'jobs', 'audit'].map(route => root('GET', route)),
+  )
+  t.deepEqual(
+    reads.map(({ status }) => status),
+    [200, 200, 200, 200],
+  )
+  t.notRegex(out + err + JSON.stringify(reads.map(({ body }) => body)), /zq81/)
+})
+
 test('a conflict or invalid JSON writes nothing, and keeps the file', async t => {
   const { edit, valueOf, setting } = await start(t)
   const keptIn = (err: string) => readFileSync(/your edit is in (.*)/.exec(err)?.[1] ?? '', 'utf8')

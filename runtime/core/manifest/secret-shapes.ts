@@ -25,7 +25,7 @@ export function isRandom(text: string): boolean {
 
 /** A part of an ordinary setting: words in any case, a number with a unit, or a version. */
 const ORDINARY_PART = /^(?:[a-z]*(?:[A-Z][a-z]{2,})*|[A-Z]+|\d+|v?\d{1,8}[a-zA-Z]{0,3}|[a-zA-Z]{1,5}\d{1,3})$/
-const PASSWORD_LENGTH_MIN = 8
+export const PASSWORD_LENGTH_MIN = 8
 
 /** Whether a text could be generated or chosen as a password, unlike `created_at`, `300ms` or `checkout-v2`. */
 export function isPasswordLike(text: string): boolean {

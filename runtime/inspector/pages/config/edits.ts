@@ -2,6 +2,8 @@ import type { EntryDiff } from '../../../core/contract/views.ts'
 import { mergeLines } from '../../../core/diff/merge-lines.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
+import { isFlagEntry } from '../../../core/manifest/flags/flag.ts'
+import { PASSWORD_LENGTH_MIN } from '../../../core/manifest/secret-shapes.ts'
 import type { EditedRequest } from '../requests/send-request.ts'
 import { isTypedSecret, type TypedText, parseTypedText, typedTextOf } from './typed-value.ts'
 
@@ -51,10 +53,19 @@ export function withoutSecrets(draft: Draft, isSecret: (key: string) => boolean)
   const secret = Object.entries(edits)
     .filter(
       ([key, text]) =>
-        isSecret(key) || isLikelySecret(key, baseline[key]) || (text !== null && isTypedSecret(key, text)),
+        isSecret(key) ||
+        isLikelySecret(key, baseline[key]) ||
+        (text !== null && (isTypedSecret(key, text) || mayHaveCopy(text))),
     )
     .map(([key]) => key)
   return { ...partOf(draft, key => !secret.includes(key)), dropped: [...new Set([...dropped, ...secret])] }
+}
+
+/** Only central recognizes a copy of a sealed value. It finds none in a short text or a flag. */
+function mayHaveCopy(typed: TypedText): boolean {
+  if (typed.isUnchecked !== true || typed.text.length < PASSWORD_LENGTH_MIN) return false
+  const read = parseTypedText(typed)
+  return !('value' in read && isFlagEntry(read.value))
 }
 
 type Items = readonly { readonly key: string; readonly value: unknown }[]

@@ -13,7 +13,7 @@ import { Action } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { namesText, plural } from '../../parts/format-text.ts'
 import { PreviewedAction } from '../../parts/previewed-action.tsx'
-import { layersOf, useAffectedGroups } from '../groups/affected-groups.ts'
+import { type AffectedGroups, layersOf, useAffectedGroups } from '../groups/affected-groups.ts'
 import { type Change, changeCommands } from './change-commands.ts'
 import { ConcurrentChanges } from './concurrent-changes.tsx'
 import { SyntaxWarnings } from './editor/syntax-warnings.tsx'
@@ -75,7 +75,7 @@ export function Review({ start, edits, editing, isSecret: isKnownSecret, approva
   )
   const willSeal = sealPredicate(start, edits, effect, likely, isKnownSecret)
   const isSecret: IsSecret = key => isKnownSecret(key) || willSeal(key)
-  useSealedMarks(set.path, edits, effect, editing.edit)
+  useSealedMarks(set, reach, edits, effect, editing.edit)
   // A secret would appear in the shell history and the process list.
   const hasSecret = Object.entries(written).some(
     ([key, value]) => isSecret(key) || isLikelySecret(key, value) || edits[key]?.seal !== undefined,
@@ -138,17 +138,30 @@ function sealPredicate(
     edits[key]?.seal ?? (stored?.has(key) ? isSealed(stored.get(key)) : isSecret(key) || isNewSecret(key))
 }
 
-/** Marks the edits that only central recognizes as secrets, which keeps them out of browser storage. */
-function useSealedMarks(path: string, edits: Edits, effect: EditEffectResult, edit: Editing['edit']): void {
+/**
+ * Marks the edits that only central recognizes as secrets, which keeps them out of browser storage. Any other edit may
+ * be stored once central has seen it, or at once if central has no sealed value to compare it with.
+ */
+function useSealedMarks(
+  set: BaseVersion['set'],
+  reach: AffectedGroups,
+  edits: Edits,
+  effect: EditEffectResult,
+  edit: Editing['edit'],
+): void {
   useLayoutEffect(() => {
-    if (effect === undefined || effect instanceof Problem) return
-    const stored = storedValues(effect, path)
+    const stored =
+      effect === undefined || effect instanceof Problem ? undefined : storedValues(effect, set.path)
+    const hasOtherLayers = !reach.isLoaded || reach.groups.some(group => layersOf(group).length > 1)
+    const hasOriginals = hasOtherLayers || set.items.some(({ value }) => isSealed(value))
     // Each mark renders the review again, which marks the next edit.
-    const [key, text] =
-      Object.entries(edits).find(
-        ([name, one]) => one && !one.wasSealed && one.seal !== true && isSealed(stored.get(name)),
-      ) ?? []
-    if (key !== undefined && text) edit(key, { ...text, wasSealed: true })
+    for (const [key, text] of Object.entries(edits)) {
+      if (!text) continue
+      if (!text.wasSealed && text.seal !== true && isSealed(stored?.get(key)))
+        return edit(key, { ...text, wasSealed: true })
+      if (text.isUnchecked && (stored?.has(key) || !hasOriginals))
+        return edit(key, { ...text, isUnchecked: false })
+    }
   })
 }
 

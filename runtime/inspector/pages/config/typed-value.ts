@@ -11,6 +11,8 @@ export interface TypedText {
   readonly seal?: boolean
   /** Whether a preview has sealed the text, as it does for a copy of a secret. It lasts until the edit ends. */
   readonly wasSealed?: boolean
+  /** Whether the text may have a copy of a sealed value, because no preview has seen it yet. */
+  readonly isUnchecked?: boolean
   /** Whether `auto` keeps the text as it is. `inContextOf` sets it. */
   readonly isVerbatim?: boolean
 }

@@ -118,8 +118,9 @@ export function useEdits({ set: { path, items }, from, isLoaded }: BaseVersion, 
       const { [key]: seen, ...seenOfOthers } = baseline
       if (text === undefined) return set({ edits: others, begun: seenOfOthers })
       const before = Object.hasOwn(baseline, key) ? seen : currentValueOf(key)
+      const mark = text?.text !== edits[key]?.text && { isUnchecked: text?.text !== initialText(before).text }
       set({
-        edits: { ...edits, [key]: text && { ...edits[key], ...text } },
+        edits: { ...edits, [key]: text && { ...edits[key], ...text, ...mark } },
         begun: { ...seenOfOthers, [key]: before },
       })
     },

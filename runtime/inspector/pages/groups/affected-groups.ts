@@ -8,6 +8,7 @@ const NAMED_MAX = 10
 
 export interface AffectedGroups {
   readonly groups: readonly GroupView[]
+  readonly isLoaded: boolean
   /** A description for the confirmation dialog. */
   readonly text: string
 }
@@ -20,10 +21,11 @@ export function useAffectedGroups(isReached: (group: GroupView) => boolean): Aff
       problem === undefined
         ? 'Finding the affected groups…'
         : `Cannot list the affected groups: ${problem.message}`
-    return { groups: [], text }
+    return { groups: [], isLoaded: false, text }
   }
   const groups = data.items.filter(isReached)
-  if (groups.length === 0) return { groups, text: 'This change affects no group, so no rollout starts.' }
+  if (groups.length === 0)
+    return { groups, isLoaded: true, text: 'This change affects no group, so no rollout starts.' }
   const afterOf = new Map(data.items.map(({ name, after }) => [name, after?.groups ?? []]))
   const affected = new Set(groups.map(({ name }) => name))
   // A group has more upstream groups than each of them has, so this is the order of the plan.
@@ -43,7 +45,11 @@ export function useAffectedGroups(isReached: (group: GroupView) => boolean): Aff
     })
   const others = groups.length - named.length
   const rest = others > 0 ? [`The change also affects ${plural(others, 'more group')}.`] : []
-  return { groups, text: [`A rollout starts in ${first.join(', ')}.`, ...waits, ...rest].join(' ') }
+  return {
+    groups,
+    isLoaded: true,
+    text: [`A rollout starts in ${first.join(', ')}.`, ...waits, ...rest].join(' '),
+  }
 }
 
 /** A node can be in several groups, so the counts have no meaningful sum. */

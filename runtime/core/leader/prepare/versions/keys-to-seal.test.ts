@@ -41,3 +41,15 @@ test('an edit seals a copy of a secret that another layer of its group has seale
   await pipeline.set('/dev', { open: 'Xk29skdLqP0 again' })
   t.false((await sealedKeys(pipeline, '/dev')).includes('open'), 'the choice of plain text holds')
 })
+
+test('an edit seals a text that gains a second secret, or the new value of a sealed key', async t => {
+  const pipeline = await Pipeline.start(t)
+  const values = { a: 'Xk29skdLqP0', b: 'Zt41mmqR7a', one: 'uses Xk29skdLqP0', two: 'uses nothing' }
+  await pipeline.set('/dev', values, { seal: ['a', 'b'], unseal: ['one'] })
+  await pipeline.finish()
+  t.deepEqual((await sealedKeys(pipeline, '/dev')).toSorted(), ['a', 'b'])
+  await pipeline.set('/dev', { one: 'uses Xk29skdLqP0 and Zt41mmqR7a' })
+  t.true((await sealedKeys(pipeline, '/dev')).includes('one'))
+  await pipeline.set('/dev', { a: 'Qw77nnbV3c', two: 'uses Qw77nnbV3c' })
+  t.true((await sealedKeys(pipeline, '/dev')).includes('two'))
+})

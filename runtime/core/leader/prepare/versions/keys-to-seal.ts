@@ -26,7 +26,8 @@ const ORIGINALS_MAX = 1_000
 
 /**
  * Adds to `seal` the keys whose value newly contains a sealed value of this path, or of another layer of its groups.
- * Only secrets that the caller may reveal count, because one write would test thousands of guesses at once.
+ * The edit's own secrets count too. Stored ones count only if the caller may reveal them,
+ * because one write would test thousands of guesses at once.
  */
 export function withCopiesSealed<Change extends Pick<EntryChange, 'path' | 'set' | 'seal' | 'unseal'>>(
   preparation: Preparation,
@@ -38,16 +39,27 @@ export function withCopiesSealed<Change extends Pick<EntryChange, 'path' | 'set'
   // A kill switch reads no other layer.
   const open = Object.keys(set).filter(key => !decided.has(key) && hasCopy(set[key], ['']))
   if (open.length === 0) return change
-  const originals = sealedTextsAround(preparation, caller, path)
-  if (originals.length === 0 || hasKubeSync(preparation.view, path)) return change
   const { entries } = declaredSet(preparation, path)
-  const copies = open.filter(key => hasCopy(set[key], originals) && !hasCopy(entries[key], originals))
+  const own = Object.entries(set)
+    .filter(([key]) => seal.includes(key) || (isSealed(entries[key]) && !unseal.includes(key)))
+    .flatMap(([key, value]) => (isSealed(value) ? [] : distinctiveParts(key, value)))
+  const originals = [...new Set([...sealedTextsAround(preparation, caller, path), ...own])].slice(
+    0,
+    ORIGINALS_MAX,
+  )
+  if (originals.length === 0 || hasKubeSync(preparation.view, path)) return change
+  // A value that has one secret as plain text can still gain another.
+  const isNewCopy = (key: string, text: string): boolean =>
+    hasCopy(set[key], [text]) && !hasCopy(entries[key], [text])
+  const copies = open.filter(
+    key => hasCopy(set[key], originals) && originals.some(text => isNewCopy(key, text)),
+  )
   return copies.length === 0 ? change : { ...change, seal: [...seal, ...copies] }
 }
 
 function sealedTextsAround(preparation: Preparation, caller: Caller, path: string): readonly string[] {
   const layers = groupsLayering(preparation.view, path).flatMap(({ sets }) => sets)
-  const texts = [...new Set([path, ...layers])].flatMap(one => {
+  return [...new Set([path, ...layers])].flatMap(one => {
     const sealed = Object.entries(declaredSet(preparation, one).entries).filter(([, value]) =>
       isSealed(value),
     )
@@ -55,7 +67,6 @@ function sealedTextsAround(preparation: Preparation, caller: Caller, path: strin
     const opened = preparation.seals.openKnown(one, Object.fromEntries(sealed))
     return Object.entries(opened).flatMap(([key, value]) => distinctiveParts(key, value))
   })
-  return [...new Set(texts)].slice(0, ORIGINALS_MAX)
 }
 
 /** `kube-sync` rejects a sealed value unless its binding has a Secret, and central does not know the bindings. */
