@@ -243,30 +243,44 @@ withTerraform('a rejected change fails the apply, and stays in the plan until it
   t.regex(await tf.changes(), /limit = 2 -> 3/)
 })
 
-withTerraform('the plan and the apply warn about a value that was undone', async t => {
+withTerraform('an apply fails instead of ending a mitigation, until the files or a user end it', async t => {
   const { folder, program, apply, ended, konor } = await startTerraform(t)
   const tf = folder('own')
   const limit = (value: number) =>
     tf.write(configSet(`entries = { limit = ${value} }\nsealed_entries = { token = "hunter-${value}" }`))
+  const succeeds = async (line: string) => t.like(await konor([...line.split(' '), '--wait']), { code: 0 })
   limit(1)
   t.notRegex(await tf.apply(), /has warnings/)
   await ended(await apply('Group', { name: 'web' }, { sets: ['/web'], policy: 'strong' }))
-  await program('web')
+  const web = await program('web')
+  const isRefused = async (reason: RegExp, running: number) => {
+    const output = await tf.apply(1)
+    t.regex(output, /The apply will fail.*Error: The configset \/web would end a mitigation/)
+    t.regex(output, reason)
+    t.notRegex(output, /hunter/)
+    t.is(web.get('limit', 0), running)
+  }
   limit(2)
   t.notRegex(await tf.apply(), /has warnings/)
-  const viewer = (await konor(['key', 'create', 'plans', '--read-only'])).out.trim()
-  const warning = /\/web repeats an undone change of limit, token: job \w+ made/
-  for (const undo of ['rollout undo web', 'config undo /web']) {
-    t.like(await konor([...undo.split(' '), '--wait']), { code: 0 })
-    t.regex(await tf.run('plan', 0, { KONOR_API_KEY: viewer }), /repeats an undone change of limit/)
-    const plan = await tf.run('plan -out=saved')
-    t.is(plan.includes('retries every change that group web'), undo.startsWith('rollout'))
-    for (const output of [plan, await tf.run('apply saved')]) {
-      t.regex(output, warning)
-      t.notRegex(output, /hunter/)
-    }
-    await tf.isAtRest()
-  }
+  await succeeds('rollout undo web')
+  await isRefused(/rolled back limit, token of \/web in group web.*konor rollout retry web/, 1)
+  await succeeds('rollout retry web')
+  await tf.isAtRest()
+
+  await succeeds('config undo /web')
+  const viewer = (await konor(['key', 'create', 'plans', '--read-only', '--operator'])).out.trim()
+  t.regex(await tf.run('plan', 0, { KONOR_API_KEY: viewer }), /repeats an undone change of limit/)
+  await isRefused(/changed limit, token in \/web.*konor config set \/web limit=VALUE token=VALUE/, 1)
+  t.like(tf.stateOf('configset')?.attributes, { entries: { value: { limit: 1 } } })
+  limit(1)
+  await tf.apply()
+
+  await succeeds('config set /web limit=9 --urgent --message incident')
+  await isRefused(/changed limit in \/web/, 9)
+  limit(3)
+  await tf.apply()
+  await tf.isAtRest()
+  t.is(web.get('limit', 0), 3)
 })
 
 withTerraform('a timeout and a pending approval are reported as such, and taint nothing', async t => {

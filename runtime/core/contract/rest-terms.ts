@@ -87,3 +87,9 @@ export const DEFAULT_MERGE_PREFERENCE = 'keep-edits=default'
 /** Part of the error for a selector that removes running processes. The CLI adds its own command. */
 export const LOST_NODES_ADVICE =
   'These processes would lose their values at once. Correct `spec.nodes`, or stop them first.'
+
+/**
+ * The message that identifies a write of the Terraform provider, also that of 0.9.0. Terraform's plan converges only if
+ * such a write ends every edit. It fails instead if it would end a mitigation.
+ */
+export const TERRAFORM_MESSAGE = 'terraform apply'

@@ -56,6 +56,12 @@ func isOpen(err error) bool {
 	return client.IsRetryable(err) || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)
 }
 
+// endsMitigation tells whether central refused a write because it would end an undo, a rollback or an urgent change.
+func endsMitigation(err error) bool {
+	refused, isRefused := errors.AsType[*client.RefusedError](err)
+	return isRefused && refused.Details["mitigation"] != nil
+}
+
 // explain says of an error what became of the change, and what to do.
 func explain(title string, err error) (summary, detail string) {
 	const goesOn = "The job continues in the cluster, and the next apply waits for it again."
@@ -63,6 +69,8 @@ func explain(title string, err error) (summary, detail string) {
 	_, isJobOpen := errors.AsType[*client.JobOpenError](err)
 	what, advice := "was rejected", ""
 	switch {
+	case endsMitigation(err):
+		what = "would end a mitigation"
 	case errors.Is(err, errMoved) || client.HasCode(err, client.CodeVersionMoved):
 		what, advice = "conflicts with a concurrent change", "Nothing was overwritten. Plan again to see that change."
 	case client.HasCode(err, client.CodeRequestNeeded):

@@ -15,7 +15,7 @@ import (
 	"konorkestra/client/api"
 )
 
-// Jobs and the audit show these as the reason of a write.
+// Jobs and the audit show these as the reason of a write. Central refuses a write with applyMessage that ends a mitigation.
 const (
 	applyMessage  = "terraform apply"
 	deleteMessage = "terraform destroy"

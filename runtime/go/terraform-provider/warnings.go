@@ -46,7 +46,8 @@ func (m *managed) plannedWarnings(ctx context.Context, wanted, prior record) (wa
 	if prior.text(unsettled.name) != "" && len(m.differing(wanted, prior, declared, derived)) == 0 {
 		if found, _ := m.find(ctx, prior); found != nil && found.job == "" {
 			for _, group := range found.heldGroups {
-				warnings = append(warnings, "The apply retries every change that group "+group+" rolled back or did not receive.")
+				warnings = append(warnings, "The apply retries every change that group "+group+" rolled back or did not receive. "+
+					"It fails instead if a user rolled one back.")
 			}
 		}
 	}
@@ -54,6 +55,9 @@ func (m *managed) plannedWarnings(ctx context.Context, wanted, prior record) (wa
 		return warnings
 	}
 	previewed, err := m.preview(ctx, m.cluster, wanted, prior)
+	if endsMitigation(err) {
+		return []string{"The apply will fail, because " + err.Error()}
+	}
 	if err != nil {
 		return append(warnings, "Central did not preview this change: "+err.Error())
 	}
@@ -67,8 +71,10 @@ func previewConfigSet(ctx context.Context, c *cluster, wanted, prior record) ([]
 		query.Set("from", fmt.Sprint(prior["version"]))
 	}
 	var edit struct{ Diff api.Diff }
-	err := c.Call(ctx, client.Request{Method: http.MethodPatch, Path: configRoute(path), Query: query, Body: editOf(prior, wanted)}, &edit)
-	if _, isRefused := errors.AsType[*client.RefusedError](err); !isRefused {
+	err := c.Call(ctx, client.Request{
+		Method: http.MethodPatch, Path: configRoute(path), Query: query, Body: editOf(prior, wanted), Message: applyMessage,
+	}, &edit)
+	if _, isRefused := errors.AsType[*client.RefusedError](err); !isRefused || endsMitigation(err) {
 		return edit.Diff.Warnings, err
 	}
 	// A read-only key can only compare manifests. A manifest cannot ask to seal a new key, so those are omitted.

@@ -53,8 +53,9 @@ export function refuseEndOfLaterMitigations(
   preparation: Preparation,
   request: JobRequest,
   start: WriteStart,
-  { input, blobs = [] }: Prepared,
+  prepared: Prepared,
 ): void {
+  const { input } = prepared
   // A mitigation must arrive. But manifests also repeat the keys that their author did not choose.
   if (input.route !== 'declare' || (isMitigation(request) && request.action !== 'apply')) return
   const { view } = preparation
@@ -66,10 +67,7 @@ export function refuseEndOfLaterMitigations(
   if (mitigations.length === 0 || authorizeCommand(preparation, input)?.code === 'KONOR_ENGINE_DENIED') return
   const { sets, groups, job } = declarationOf(input)
   const write: Write = {
-    preparation: {
-      ...preparation,
-      blob: digest => blobs.find(one => one.digest === digest)?.bytes ?? preparation.blob(digest),
-    },
+    preparation: withOwnBlobs(preparation, prepared),
     reader: readerOf(view, request.caller.principal),
     body: { sets, groups, plan: job.plan },
   }
@@ -79,6 +77,13 @@ export function refuseEndOfLaterMitigations(
         ? later.groups.flatMap(group => redeliveries(write, group))
         : [...changedKeysOf(write, later), ...changedLayersOf(write, later)]
     if (conflict !== undefined) throw overtakenError(write.reader, later, conflict)
+  }
+}
+
+export function withOwnBlobs(preparation: Preparation, { blobs = [] }: Prepared): Preparation {
+  return {
+    ...preparation,
+    blob: digest => blobs.find(one => one.digest === digest)?.bytes ?? preparation.blob(digest),
   }
 }
 

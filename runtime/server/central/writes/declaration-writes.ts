@@ -46,6 +46,7 @@ import { asSliced, runAtOnce, type Sliced } from '../../../core/kernel/slices.ts
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { type AmendApply, applyOrRequest } from './pipeline-requests.ts'
 import { isPipeline } from '../../../core/leader/prepare/manifests/urgent-applies.ts'
+import { refuseTerraformOverMitigations } from '../../../core/leader/prepare/terraform-writes.ts'
 import { loadAhead } from './load-ahead.ts'
 import { baseWarnings } from './base-warnings.ts'
 import { stoppedJobWarnings } from './stopped-jobs.ts'
@@ -103,7 +104,11 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       return previewJob(
         context,
         submission,
-        preparation => runAtOnce(prepare(preparation)),
+        preparation => {
+          const prepared = runAtOnce(prepare(preparation))
+          refuseTerraformOverMitigations(preparation, caller, prepared)
+          return prepared
+        },
         made => baseWarnings(change, made.from, leader, caller.principal),
       )
     },

@@ -33,6 +33,7 @@ import {
   refuseEndOfLaterMitigations,
   type WriteStart,
 } from '../../../core/leader/prepare/later-mitigations.ts'
+import { refuseTerraformOverMitigations } from '../../../core/leader/prepare/terraform-writes.ts'
 import { indexText, parseIndex } from '../reads/record-index.ts'
 import { undoWarnings } from './undo-warnings.ts'
 
@@ -110,6 +111,7 @@ export async function submitJob(
   function* prepareWithWarnings(preparation: Preparation): Sliced<Prepared> {
     const prepared = yield* asSliced(prepare(preparation))
     refuseEndOfLaterMitigations(preparation, submission, start, prepared)
+    refuseTerraformOverMitigations(preparation, submission.caller, prepared)
     deferred = undoWarnings(preparation.view, submission.caller.principal, prepared)
     return prepared
   }

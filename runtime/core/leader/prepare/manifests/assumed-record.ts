@@ -40,7 +40,7 @@ export function recordOrAssumed(
   const before = declaredSet(preparation, path).entries
   const histories = new KeyHistories(preparation, path)
   const edited = keysEditedSince(preparation, manifest, before).filter(
-    key => !Object.hasOwn(entries, key) || isMitigated(preparation, histories, path, key),
+    key => !Object.hasOwn(entries, key) || mitigationOfKey(preparation, histories, path, key) !== undefined,
   )
   const liveEntries = () => liveVersions(preparation, path)
   return sealEntries(
@@ -57,15 +57,23 @@ function isDiscarded(view: StateView, path: string): boolean {
   return !isUndo && !isImmediate
 }
 
-/** An urgent edit that only speeds a change up has a later version than that change. */
-function isMitigated({ view }: Preparation, histories: KeyHistories, path: string, key: string): boolean {
+/**
+ * Returns the job of the mitigation that set a key's declared value. An urgent edit that only speeds a change up has a
+ * later version than that change.
+ */
+export function mitigationOfKey(
+  { view }: Preparation,
+  histories: KeyHistories,
+  path: string,
+  key: string,
+): string | undefined {
   const isImmediate = (job: string): boolean => mitigationOfJob(contextAt(view, jobAddress(job))).isImmediate
   for (const { kind, version: last } of histories.changes(key)) {
     if (kind === 'drop') continue
     const repeats = versionsAt(view, path).filter(
       ({ version, job }) => version > last.version && editedKeys(view, job, path)?.includes(key),
     )
-    return kind === 'undo' || [last, ...repeats].some(({ job }) => isImmediate(job))
+    return kind === 'undo' ? last.job : [...repeats, last].find(({ job }) => isImmediate(job))?.job
   }
-  return false
+  return undefined
 }

@@ -84,7 +84,7 @@ interface Subject extends ManifestChanges {
 /** Returns one value for each job whose edits the group runs, and one for its held layers. */
 export function missingLayersOf(
   view: StateView,
-  manifest: GroupDocument,
+  manifest: Layered & Pick<GroupDocument, 'name'>,
   changes: ManifestChanges,
 ): MergedLayers[] {
   const group = groupNamed(view, manifest.name)
