@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os'
 import test, { type ExecutionContext } from 'ava'
 import { Semaphore } from '../../runtime/lib/io/semaphore.ts'
 import { findProgram } from '../../simulations/kit/system-program.test.kit.ts'
@@ -15,9 +16,9 @@ const SCENARIO_TIMEOUT_MS = 60_000
 const BUILD_TIMEOUT_MS = 300_000
 /**
  * Starting a client blocks this process briefly. If all started at once, the first clients would get no response to
- * `hello` in time, and would reconnect.
+ * `hello` in time, and would reconnect. A JVM needs about a CPU second to start, so the limit follows the cores.
  */
-const scenarios = new Semaphore(12)
+const scenarios = new Semaphore(Math.min(3 * availableParallelism(), 12))
 
 for (const language of LANGUAGES) {
   const missing = language.needs.filter(program => findProgram(program) === undefined)
