@@ -52,6 +52,8 @@ interface Case {
   readonly places: readonly Place[]
   readonly act?: (started: Started) => Promise<void> | void
   readonly redirect?: string
+  /** It fails at its first start. `konor run` would restart it if it outlasted `--settle`, as on a busy machine. */
+  readonly fails?: true
   readonly expected: RegExp
 }
 
@@ -66,11 +68,13 @@ const CASES: Record<string, Case> = {
   'its exit code and both streams': {
     program: "console.log('out'); setTimeout(() => (console.error('err'), process.exit(7)), 100)",
     places: EVERYWHERE,
+    fails: true,
     expected: /^7 out\s+err/,
   },
   'its death by a signal': {
     program: "process.kill(process.pid, 'SIGKILL')",
     places: ['a service'],
+    fails: true,
     expected: /^137 $/,
   },
   'its variables': {
@@ -173,7 +177,7 @@ async function setup(t: ExecutionContext) {
 const serial = (title: string, body: (t: ExecutionContext) => Promise<void>) =>
   process.platform === 'linux' ? test.serial(title, body) : testOnLinux(title, body)
 
-for (const [name, { program, places, act, redirect, expected }] of Object.entries(CASES))
+for (const [name, { program, places, act, redirect, fails, expected }] of Object.entries(CASES))
   for (const place of places)
     serial(`as ${place}, a program has ${name} as it would alone`, async t => {
       const { start, konor } = await setup(t)
@@ -189,7 +193,8 @@ for (const [name, { program, places, act, redirect, expected }] of Object.entrie
       }
       const alone = await resultOf([])
       t.regex(alone, expected)
-      t.is((await resultOf([...konor, '--'])).replace(/konor run: .*\n$/, ''), alone)
+      const flags = fails ? ['--settle', '20s'] : []
+      t.is((await resultOf([...konor, ...flags, '--'])).replace(/konor run: .*\n$/, ''), alone)
     })
 
 for (const target of ['process', 'process group'])
