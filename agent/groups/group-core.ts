@@ -300,7 +300,11 @@ function watchBlocked(draft: Draft): void {
   }
   if (isBlocked === (applying.deadlineMs === Infinity)) return
   const deadlineMs = isBlocked ? Infinity : draft.now.monotonicMs + activeTimeoutMs(draft)
-  change(draft, { applying: { ...applying, deadlineMs } })
+  // A resumed round has expected its pinned instances without a limit. One that never returns would hold every restart.
+  const absences = applying.absences.map(one =>
+    one.untilMs === Infinity ? { ...one, untilMs: deadlineMs } : one,
+  )
+  change(draft, { applying: { ...applying, deadlineMs, absences } })
 }
 
 /** Starts, advances or ends the bake, and schedules a write if it changed. */

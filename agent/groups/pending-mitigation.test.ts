@@ -1,6 +1,6 @@
 import test from 'ava'
 import type { DesiredState } from '../../actors/domain/desired-state.ts'
-import { candidate, generation, GroupDriver, process } from './group-driver.test.kit.ts'
+import { APPLY_TIMEOUT_MS, candidate, generation, GroupDriver, process } from './group-driver.test.kit.ts'
 
 const [one, two, three] = [generation(1), generation(2), generation(3)]
 const shop = (instance: number) => process('shop', String(instance))
@@ -38,6 +38,26 @@ test('a later change stays after a restart only if the fallback would lose the m
     driver.crash()
     t.is(driver.served?.revision, isAcknowledged ? 2 : 3)
   }
+})
+
+test('an instance that never returns after the restart holds its sibling only for the apply timeout', t => {
+  const driver = pending(UNDO)
+  driver.register(shop(2))
+  const wanted = {
+    ...UNDO,
+    candidate: { ...candidate(three, true), bake: { bakeMs: 600_000, maxRestarts: 1 } },
+  }
+  driver.desire(wanted)
+  driver.crash()
+  driver.send({ type: 'LINK_UP' })
+  driver.desire(wanted)
+  driver.register(shop(1))
+  driver.acknowledge(shop(1), { restartRequired: ['url'], restart: true })
+  const hasTurn = (): boolean => driver.receivedBy(shop(1)).includes('restart')
+  driver.pass(APPLY_TIMEOUT_MS - 1)
+  t.false(hasTurn())
+  driver.pass(30_000)
+  t.true(hasTurn())
 })
 
 test('a restart falls back from a mitigation that a process rejected', t => {
