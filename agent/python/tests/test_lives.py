@@ -268,6 +268,8 @@ if sys.argv[2] == "recycled":
 
     def test_only_a_program_that_fails_announces_a_failure(self) -> None:
         with an_agent() as (agent, path):
+            interactive = [sys.executable, "-i", "-c", self.SCRIPT, path, "end"]
+            subprocess.run(interactive, input=b"typo\n", check=True, stderr=subprocess.DEVNULL, timeout=60)
             for how in ("end", "recycled", "raise", "fail", "abort"):
                 command = [sys.executable, "-c", self.SCRIPT, path, how]
                 subprocess.run(command, check=False, stderr=subprocess.DEVNULL, timeout=60)

@@ -113,9 +113,10 @@ def _leave_at_exit() -> None:
 
 
 def _failure_of(error: BaseException | None) -> str | None:
-    """Returns why the program fails, if it certainly does. The text of an error may have a secret, so it is omitted."""
+    """Returns why the program fails, if that is known. The text of an error may have a secret, so it is omitted."""
     # uWSGI also leaves the error of a request in `sys.last_value`, and may recycle that worker much later.
-    trace = error.__traceback__ if error is not None else None
+    # An interactive session survives its errors too.
+    trace = error.__traceback__ if error is not None and not hasattr(sys, "ps1") else None
     if trace is not None and trace.tb_frame.f_globals.get("__name__") in ("__main__", "runpy"):
         return f"uncaught {type(error).__name__}"
     if _was_aborted:
