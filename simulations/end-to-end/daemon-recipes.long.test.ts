@@ -106,7 +106,8 @@ withSystemd(
     for (const [name, { copies }] of Object.entries(DAEMONS)) {
       const manifest = manifests(
         `ConfigSet /${name} { entriesFrom: [{ folder: ${name} }] }`,
-        'Policy quick { uses: gradual, with: { waves: [100%], bake: 1s } }',
+        // Only the probe sends requests. After it, a bake would wait three minutes for more.
+        'Policy quick { uses: gradual, with: { waves: [100%], bake: 1s, watchRequests: false } }',
         `Group ${name} { sets: [/${name}], policy: quick, processes: [${name}] }`,
       )
       writeFileSync(join(folder, `${name}.yaml`), manifest)
