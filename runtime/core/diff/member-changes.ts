@@ -98,6 +98,6 @@ function nameOf(item: unknown): string | undefined {
 }
 
 /** Quotes a name that would be ambiguous in a path, such as one with a dot. */
-function memberPath(path: string, name: string): string {
+export function memberPath(path: string, name: string): string {
   return /^[^\s.[\]"]+$/.test(name) ? `${path}.${name}` : `${path}[${JSON.stringify(name)}]`
 }

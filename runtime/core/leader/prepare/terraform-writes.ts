@@ -21,14 +21,13 @@ import { groupLabel, keysText, pinnedEntries } from '../committed-values.ts'
 import { declarationOf } from '../input-of.ts'
 import { entriesOfVersion, versionsAt } from '../job-scope.ts'
 import type { Preparation, Prepared } from '../preparation.ts'
-import { groupNamed, groupsLayering } from '../state-queries.ts'
+import { groupNamed } from '../state-queries.ts'
 import { withOwnBlobs } from './later-mitigations.ts'
 import { mitigationOfKey } from './manifests/assumed-record.ts'
 import type { PathEntries } from './manifests/manifest-records.ts'
 import { missingLayersOf } from './manifests/missing-layers.ts'
-import { type MissingValue, missingValuesOf } from './manifests/missing-values.ts'
+import { isHeldEverywhere, type MissingValue, missingValuesOf } from './manifests/missing-values.ts'
 import { userRollbacks, wasStoppedByUser } from './manifests/user-rollbacks.ts'
-import { heldChange } from './versions/baseline.ts'
 import { declaredSet } from './versions/documents-to-changes.ts'
 import { KeyHistories } from './versions/key-changes.ts'
 import { agreeAt } from './versions/patches.ts'
@@ -104,12 +103,6 @@ function endedEdits(preparation: Preparation, reader: Reader, set: PathEntries):
   const cause = state === 'dropped' ? `a user rolled back ${label}, which` : label
   const reason = `${cause} changed ${keysText(keys)} in ${path}`
   return [{ job, reason, command: editCommand(path, entries, keys) }]
-}
-
-/** An urgent change that every group has rejected mitigates nothing. */
-function isHeldEverywhere(preparation: Preparation, path: string, key: string): boolean {
-  const groups = groupsLayering(preparation.view, path)
-  return groups.length > 0 && groups.every(group => heldChange(preparation, group, path).keys?.has(key))
 }
 
 /** The command has no values, because they may be secrets. */

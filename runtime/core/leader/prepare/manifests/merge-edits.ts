@@ -32,6 +32,7 @@ import { recordOrAssumed } from './assumed-record.ts'
 import { type PathEntries, recordedEntries } from './manifest-records.ts'
 import { type LayerMerge, layerMergeOf, type ManifestChanges, missingLayersOf } from './missing-layers.ts'
 import { heldKeys, type MissingValue, missingValuesOf, runningEdits } from './missing-values.ts'
+import { containsEdit, refuseRevertedParts } from './mitigated-parts.ts'
 import { decideOnValues, type Decision, type MergedValue } from './resume-values.ts'
 import { agreeAt, patchOf } from '../versions/patches.ts'
 import { urgentVersions } from './urgent-applies.ts'
@@ -118,8 +119,9 @@ export function mergeManifests(
     options,
     changes.changedKeysOf,
   )
+  if (keepEdits) for (const one of all) refuseRevertedParts(preparation, principal, one, redeliver)
   const isResuming = redeliver !== undefined || [...decisions.values()].includes('resumed')
-  const merges = all.map(({ path, last, values, displaced, setBack }): Merge => {
+  const merges = all.map(({ path, entries, last, values, displaced, setBack }): Merge => {
     const decided = (decision: Decision): readonly MergedValue[] =>
       values.filter(one => decisions.get(one) === decision)
     const [unchanged, resumed] = [keysOf(decided('kept')), keysOf(decided('resumed'))]
@@ -140,7 +142,7 @@ export function mergeManifests(
         values.filter(
           ({ manifest, state }) => manifest === 'changes' && state !== 'held' && state !== 'dropped',
         ),
-      ),
+      ).filter(key => !containsEdit({ last, entries }, head, key)),
       displaced,
       setBack,
       rollbacks,
@@ -174,6 +176,7 @@ function keysOf(values: readonly MissingValue[]): readonly string[] {
 }
 
 interface Comparison extends Pick<Merge, 'path' | 'last' | 'displaced' | 'setBack'> {
+  readonly entries: Entries
   /** The missing values of the last manifest. */
   readonly values: readonly MergedValue[]
   /** Whether the manifest differs from both the last one and the head. */
@@ -208,7 +211,7 @@ function compare(
   const hasNewValue = (): boolean => [...changedKeys(head, entries)].some(isNew)
   const unedited = [...changedKeys(head, entries)].filter(key => agree(key, last, head))
   const setBack = isEditor ? setBackKeys(preparation, { path, entries }, unedited) : []
-  return { path, last, values, displaced, setBack, isNew, hasNewValue }
+  return { path, entries, last, values, displaced, setBack, isNew, hasNewValue }
 }
 
 function setBackKeys(

@@ -46,6 +46,12 @@ export function heldKeys(preparation: Preparation, path: string): ReadonlySet<st
   return new Set(behind.flatMap(group => [...(heldChange(preparation, group, path).keys ?? [])]))
 }
 
+/** An urgent change that every group has rejected mitigates nothing. */
+export function isHeldEverywhere(preparation: Preparation, path: string, key: string): boolean {
+  const groups = groupsLayering(preparation.view, path)
+  return groups.length > 0 && groups.every(group => heldChange(preparation, group, path).keys?.has(key))
+}
+
 export function missingValuesOf(
   preparation: Preparation,
   last: PathEntries,

@@ -38,8 +38,7 @@ export function decideOnValues(
   { keepEdits, skipRejected, redeliver, urgent }: ApplyOptions,
   changedKeysOf: (job: string) => readonly PathKey[],
 ): ReadonlyMap<MergedValue, Decision> {
-  const isNamed = ({ jobs }: MergedValue): boolean =>
-    redeliver !== undefined && jobs.some(job => job.endsWith(redeliver))
+  const isNamed = (value: MergedValue): boolean => isRedelivered(value, redeliver)
   if (redeliver !== undefined && !values.some(isNamed))
     throw new KonorError(
       'KONOR_ENGINE_NOT_POSSIBLE',
@@ -77,6 +76,10 @@ export function decideOnValues(
     for (const value of repeated) decisions.set(value, isReturning ? 'resumed' : decide(value))
   }
   return decisions
+}
+
+export function isRedelivered({ jobs }: MissingValue, redeliver: string | undefined): boolean {
+  return redeliver !== undefined && jobs.some(job => job.endsWith(redeliver))
 }
 
 /** A revert of one key corrects a commit too. Copying a hotfix into Git changes nothing. */

@@ -1,0 +1,68 @@
+import test from 'ava'
+import { editedParts } from './edited-parts.ts'
+
+const lines = (letters: string): string => `${letters.split('').join('\n')}\n`
+
+function reverted(base: unknown, edited: unknown, changed: unknown): string {
+  const places = editedParts(base, edited, changed).flatMap(one =>
+    one.result === 'reverted' ? one.place : [],
+  )
+  return [...new Set(places)].join()
+}
+
+test('a change reverts the edited lines that it neither copies nor rewrites', t => {
+  for (const [name, base, edited, changed, places] of [
+    ['another line', 'abcd', 'aBcd', 'abcD', 'line 2'],
+    ['an adjacent line', 'abcd', 'aBcd', 'AbCd', 'line 2'],
+    ['a copy and an adjacent line', 'abcd', 'aBcd', 'aBCd', ''],
+    ['a third value', 'abcd', 'aBcd', 'aXcD', ''],
+    ['a removal of the edited line', 'abcd', 'aBcd', 'acd', ''],
+    ['a copy beside the old line', 'abcd', 'aBcd', 'aBbcd', 'line 2'],
+    ['one of two lines', 'abcd', 'aBCd', 'aBcd', 'line 3'],
+    ['a removed line that stays', 'abcd', 'acd', 'abcD', 'line 2'],
+    ['a removed line that moves', 'abcd', 'acd', 'acdb', 'line 2'],
+    ['a removed line that goes', 'abcd', 'acd', 'ACd', ''],
+    ['two appended lines', 'ab', 'abx', 'aby', 'line 3'],
+    ['an added line beside a changed one', 'abc', 'axbc', 'aBc', 'line 2'],
+    ['an added line in another place', 'abc', 'axbc', 'abcx', ''],
+    ['half of a longer replacement', 'abc', 'aBxc', 'aBc', 'line 3'],
+    ['a rewrite of a longer replacement', 'abc', 'aBxc', 'aYc', ''],
+    ['an equal line in another section', '1t2t', '1f2t', '1t2f', 'line 2'],
+    ['an equal removed line in another section', '1t2t', '12t', '1t2', 'line 2'],
+    ['a copy and a new section with the old line', '1t2x', '1f2x', '1f2x3t', ''],
+    ['a reverted block and a new one', 'a}b}c}', 'a}c}', 'a}c}d}', ''],
+    ['a reverted block behind a change', 'a}b}c}', 'a}c}', 'A}c}', ''],
+    ['comments and blank lines', 'abc', 'a# Bc', 'aBC', ''],
+    ['a line that became a comment', 'abc', 'a#c', 'abC', 'line 3'],
+  ] as const)
+    t.is(reverted(lines(base), lines(edited), lines(changed)), places, name)
+})
+
+test('a copy of an edit differs from another new value', t => {
+  for (const [edited, changed, result] of [
+    ['aBcd', 'aBcD', 'copied'],
+    ['aBcd', 'aXcd', 'replaced'],
+    ['acd', 'acD', 'copied'],
+    ['acd', 'aXcd', 'replaced'],
+  ] as const)
+    t.deepEqual(editedParts(lines('abcd'), lines(edited), lines(changed)), [{ place: 'line 2', result }])
+})
+
+test('a removed line is found in a text that differs too much for a diff', t => {
+  const text = (period: number): string => Array.from({ length: 4_000 }, (_, at) => at % period).join('\n')
+  const around = (line: string, period: number): string => [text(period), line, line, text(period)].join('\n')
+  t.is(reverted(around('bad', 2), around('good', 2), around('bad', 7)), 'line 4001,line 4002')
+})
+
+test('maps compare by member, lists by item, and other values have no parts', t => {
+  t.is(reverted({ on: true, n: 1 }, { on: false, n: 1 }, { n: 2, on: true }), 'on')
+  t.is(reverted({ on: true, n: 1 }, { on: false, n: 1 }, { n: 2, on: false }), '')
+  t.is(reverted({ a: { x: 1, y: 1 } }, { a: { x: 0, y: 1, z: 0 } }, { a: { x: 1, y: 2 } }), 'a.x,a.z')
+  t.is(reverted({ a: { x: 1, y: 1 }, b: 1 }, { a: { y: 1, x: 1 }, b: 0 }, { a: { x: 1, y: 1 }, b: 2 }), '')
+  t.is(reverted({ deny: [1] }, { deny: [1, 2] }, { deny: [1, 3] }), 'deny[1]')
+  t.is(reverted({ file: lines('ab') }, { file: lines('aB') }, { file: lines('Ab') }), 'file line 2')
+  t.is(reverted(lines('ab'), undefined, lines('aB')), 'line 1')
+  t.deepEqual(editedParts('', 'off', 'on'), [])
+  t.deepEqual(editedParts(undefined, lines('a'), lines('b')), [])
+  t.deepEqual(editedParts(lines('ab'), lines('aB'), undefined), [])
+})

@@ -1,0 +1,123 @@
+/*
+ * Compares an edit of a value with a competing change of the same base, part by part:
+ *
+ *     base      edited    changed   result
+ *     a=1 b=1   a=0 b=1   a=1 b=2   reverted
+ *     a=1 b=1   a=0 b=1   a=0 b=2   copied
+ *     a=1 b=1   a=0 b=1   a=2 b=1   replaced
+ */
+import { diffSequence, type Edit } from './diff-sequence.ts'
+import { isTree, memberPath } from './member-changes.ts'
+
+/** A line of a text, an item of a list or a member of a map that an edit added, changed or removed. */
+export interface EditedPart {
+  /** Such as `line 4`, `hosts[2]` or `routes.orders`. Numbers refer to the edited value. */
+  readonly place: string
+  /** The change has this part as the base has it, as the edit has it, or in a third form. */
+  readonly result: 'reverted' | 'copied' | 'replaced'
+}
+
+/** Blank lines and plain comments configure nothing. A comment without a space may be a directive, as `#include` is. */
+const INERT_LINE = /^\s*(?:(?:#|;|\/\/)(?:\s|$)|$)/
+
+/**
+ * Returns the parts in which `edited` differs from `base`. There are none if `changed` has another type than `base`,
+ * or if the value has no parts. `edited` counts as empty if it has another type.
+ */
+export function editedParts(
+  base: unknown,
+  edited: unknown,
+  changed: unknown,
+  path = '',
+): readonly EditedPart[] {
+  if (typeof base === 'string' && typeof changed === 'string')
+    return editedLines(base, typeof edited === 'string' ? edited : '', changed, path)
+  if (Array.isArray(base) && Array.isArray(changed)) {
+    const items = Array.isArray(edited) ? edited : []
+    return editedItems(base.map(textOf), items.map(textOf), changed.map(textOf), at => `${path}[${at}]`)
+  }
+  if (!isMap(base) || !isMap(changed)) return []
+  const members = isMap(edited) ? edited : {}
+  return Object.keys({ ...base, ...members }).flatMap((name): readonly EditedPart[] => {
+    const [was, is, next] = [base, members, changed].map(one =>
+      Object.hasOwn(one, name) ? one[name] : undefined,
+    )
+    if (textOf(was) === textOf(is)) return []
+    const place = memberPath(path, name).replace(/^\./, '')
+    if (textOf(was) === textOf(next)) return [{ place, result: 'reverted' }]
+    if (textOf(is) === textOf(next)) return [{ place, result: 'copied' }]
+    const inner = editedParts(was, is, next, place)
+    return inner.length > 0 ? inner : [{ place, result: 'replaced' }]
+  })
+}
+
+function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
+  return isTree(value) && !Array.isArray(value) && !(value instanceof Uint8Array)
+}
+
+/** Ignores the order of a map's members. */
+function textOf(value: unknown): string {
+  const sorted = (_: string, one: unknown): unknown =>
+    isMap(one) ? Object.fromEntries(Object.entries(one).sort(([a], [b]) => (a < b ? -1 : 1))) : one
+  return JSON.stringify(value, sorted) ?? ''
+}
+
+function editedLines(base: string, edited: string, changed: string, path: string): readonly EditedPart[] {
+  if (![base, edited, changed].some(text => text.includes('\n'))) return []
+  const linesOf = (text: string): readonly string[] => text.split('\n').filter(line => !INERT_LINE.test(line))
+  const numbers = edited.split('\n').flatMap((line, at) => (INERT_LINE.test(line) ? [] : at + 1))
+  const placeOf = (at: number): string =>
+    `${path} line ${numbers[at] ?? (numbers.at(-1) ?? 0) + 1}`.trimStart()
+  return editedItems(linesOf(base), linesOf(edited), linesOf(changed), placeOf)
+}
+
+function editedItems(
+  base: readonly string[],
+  edited: readonly string[],
+  changed: readonly string[],
+  placeOf: (index: number) => string,
+): readonly EditedPart[] {
+  const [inBase, inEdited, inChanged] = [new Set(base), new Set(edited), new Set(changed)]
+  const changes = diffSequence(base, changed)
+  const isRewritten = replacedIn(base, changes)
+  const isDeleted = replacedIn(
+    base,
+    changes.filter(({ newStart, newEnd }) => newStart === newEnd),
+  )
+  const isDropped = replacedIn(edited, diffSequence(edited, changed))
+  return diffSequence(base, edited).flatMap(({ oldStart, oldEnd, newStart, newEnd }) => {
+    const isMissing = edited
+      .slice(newStart, newEnd)
+      .map((item, at) => isDropped[newStart + at] === 1 && (inBase.has(item) || !inChanged.has(item)))
+    const isCopied = isMissing.length > 0 && !isMissing.includes(true)
+    const removed = base.slice(oldStart, oldEnd).map((item, at): EditedPart => {
+      // A diff shows a moved item as rewritten, and so every item of a range that exceeds its limits.
+      const isMoved = !isCopied && !inEdited.has(item) && inChanged.has(item)
+      // Two diffs may place the removal of a block differently, if it begins or ends like its neighbor.
+      const shifts = newStart === newEnd ? [0, oldEnd - oldStart, oldStart - oldEnd] : [0]
+      const isGone = shifts.some(
+        by => base[oldStart + at + by] === item && isRewritten[oldStart + at + by] === 1,
+      )
+      const isSame = newStart === newEnd ? isDeleted[oldStart + at] === 1 : isCopied
+      return {
+        place: placeOf(newStart + Math.min(at, Math.max(0, isMissing.length - 1))),
+        result: isMoved || !isGone ? 'reverted' : isSame ? 'copied' : 'replaced',
+      }
+    })
+    // The removed items answer for their replacements, unless the change copies only some of a longer replacement.
+    if (removed.length >= isMissing.length || (removed.length > 0 && !isMissing.includes(false)))
+      return removed
+    const added = isMissing.map((isLost, at): EditedPart => ({
+      place: placeOf(newStart + at),
+      result: isLost ? 'reverted' : 'copied',
+    }))
+    return [...removed, ...added]
+  })
+}
+
+/** Returns 1 for each item that the edits replace or remove. */
+function replacedIn(items: readonly string[], edits: readonly Edit[]): Uint8Array {
+  const replaced = new Uint8Array(items.length)
+  for (const { oldStart, oldEnd } of edits) replaced.fill(1, oldStart, oldEnd)
+  return replaced
+}
