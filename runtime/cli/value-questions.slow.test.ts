@@ -30,6 +30,16 @@ async function startShop(t: ExecutionContext) {
   return { ...central, apply, konor, set }
 }
 
+test('the history marks a version while its undo is in effect', async t => {
+  const { konor, set } = await startShop(t)
+  const { body } = await set('/shop/base', { host: 'bad' })
+  const undone = async () => (await konor('config history /shop/base')).out.match(/^\d(?= .*\(undone\))/gm)
+  const undo = (await konor(`job undo ${body.id} --wait -o name`)).out.trim()
+  t.deepEqual(await undone(), ['2'])
+  await konor(`job undo ${undo.replace('job/', '')} --wait`)
+  t.deepEqual(await undone(), ['3'])
+})
+
 test('a dry run and the history name the groups in which an edit has no effect', async t => {
   const { konor, control, set, apply } = await startShop(t)
   const { out } = await konor('config set /shop/base pool=25 --dry-run')

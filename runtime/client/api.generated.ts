@@ -837,6 +837,8 @@ export interface History {
     readonly state: string
     readonly groups: ReadonlyArray<unknown>
     readonly reason?: string
+    /** whether a later version undid this one */
+    readonly undone?: boolean
   }
 }
 

@@ -16,13 +16,20 @@ interface Row extends FormattedChange {
   readonly version: HistoryView
 }
 
+/** A reason can contain a crash message, and every row is as wide as the longest. `-o wide` shows all of it. */
+const REASON_LENGTH_MAX = 60
+
 const columns: readonly Column<Row>[] = [
   { title: 'VERSION', cell: ({ version }) => version.version },
   { title: 'TIME', age: 'AGE', cell: ({ version }) => version.at },
   { title: 'BY', cell: ({ version }) => version.by },
   { title: 'CHANGE', cell: ({ line }) => line },
   { title: 'JOB', cell: ({ version }) => version.job, minor: true },
-  { title: 'OUTCOME', cell: ({ version }) => outcomeText(version) },
+  {
+    title: 'OUTCOME',
+    cell: ({ version }) => outcomeText(version, Infinity),
+    brief: ({ version }) => outcomeText(version, REASON_LENGTH_MAX),
+  },
   {
     title: 'PROMOTED-FROM',
     cell: ({ version: { promotedFrom: from } }) => from && `${from.path}@${from.version}`,
@@ -83,8 +90,13 @@ function withFlagSummary(change: EntryDiff): EntryDiff {
   return after === undefined ? change : { ...change, after }
 }
 
+function outcomeText(version: HistoryView, reasonLengthMax: number): string {
+  const text = deliveryText(version, reasonLengthMax)
+  return version.outcome?.undone === true ? `${text} (undone)` : text
+}
+
 /** Returns `committed in payments-prod, aborted in ledger` or `failed: …`. Empty if the job has expired. */
-function outcomeText({ outcome, overridden = [], unchecked }: HistoryView): string {
+function deliveryText({ outcome, overridden = [], unchecked }: HistoryView, reasonLengthMax: number): string {
   if (outcome === undefined) return ''
   const { state, reason, groups } = outcome
   const reached = groups.filter(({ group }) => !overridden.some(one => one.group === group))
@@ -99,6 +111,8 @@ function outcomeText({ outcome, overridden = [], unchecked }: HistoryView): stri
       ...['committed', 'pending', 'rolled-back', 'aborted', 'failed'].flatMap(inGroups),
       ...(unchecked === undefined ? [] : [uncheckedText(namesText(unchecked))]),
     ].join(', ')
-  if (state !== 'succeeded') return reason === undefined ? state : `${state}: ${reason}`
-  return 'stored'
+  if (state === 'succeeded') return 'stored'
+  if (reason === undefined) return state
+  const isCut = reason.length > reasonLengthMax
+  return `${state}: ${isCut ? `${reason.slice(0, reasonLengthMax - 1).toWellFormed()}…` : reason}`
 }

@@ -113,7 +113,7 @@ export const historySchema = object(
     /** With `changes`, the job's outcome while it is retained. */
     outcome: object(
       { state: narrow<JobState>(text()), groups: array(opaque<GroupOutcome>()) },
-      { reason: text() },
+      { reason: text(), undone: { ...boolean, description: 'whether a later version undid this one' } },
     ),
   },
 )

@@ -5178,6 +5178,9 @@ type History struct {
 		Groups []json.RawMessage `json:"groups"`
 		Reason *string           `json:"reason,omitempty"`
 		State  string            `json:"state"`
+
+		// Undone whether a later version undid this one
+		Undone *bool `json:"undone,omitempty"`
 	} `json:"outcome,omitempty"`
 
 	// Overridden with `changes`, the groups that committed the version without effect, and the layers that hid it

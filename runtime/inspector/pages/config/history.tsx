@@ -131,7 +131,8 @@ function Versions({ versions, isOfKey = false, restorable }: VersionsProps) {
             , <Time at={at} />{' '}
             {outcome !== undefined && (
               <>
-                <Status is={outcome.state} /> <a href={`/jobs/${job}`}>View job</a>
+                <Status is={outcome.undone === true ? 'undone' : outcome.state} />{' '}
+                <a href={`/jobs/${job}`}>View job</a>
               </>
             )}
           </p>

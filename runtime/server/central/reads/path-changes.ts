@@ -3,6 +3,7 @@ import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { includesVersion } from '../../../../actors/domain/revision.ts'
 import { versionsAt } from '../../../core/leader/job-scope.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
+import { undosAt } from '../../../core/leader/prepare/versions/patches.ts'
 import type { EntryDiff, GroupOutcome, HistoryView } from '../../../core/contract/views.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { diffEntries, layerEntries } from '../../../core/planner/resolve-bundle.ts'
@@ -137,7 +138,12 @@ function jobFields(
   if (record === undefined) return {}
   const { state, reason, message, groups: reported } = jobView(at, record)
   const groups = versionOutcomes(view, path, version, reported)
-  const outcome = reason === undefined ? { state, groups } : { state, reason, groups }
+  const outcome = {
+    state,
+    ...(reason !== undefined && { reason }),
+    groups,
+    ...(undosAt(view, path).gone.has(version) && { undone: true }),
+  }
   return message === undefined ? { outcome } : { outcome, message }
 }
 

@@ -115,6 +115,23 @@ export function withTakenOver(
  */
 export function changeVersions(view: StateView, path: string): readonly VersionEntry[] {
   const versions = versionsAt(view, path)
+  const { undos, gone } = undosAt(view, path)
+  // A queued edit declares a second version if its base was rolled back.
+  const firstOf = new Map(versions.map(({ job, version }) => [job, version]))
+  return versions.filter(
+    ({ version, job }) => !gone.has(version) && !undos.has(version) && firstOf.get(job) === version,
+  )
+}
+
+interface Undos {
+  /** The versions that are undos, each with those that it undid. */
+  readonly undos: ReadonlyMap<number, readonly number[]>
+  /** The versions whose undo is still in effect. */
+  readonly gone: ReadonlySet<number>
+}
+
+export function undosAt(view: StateView, path: string): Undos {
+  const versions = versionsAt(view, path)
   const undos = new Map<number, readonly number[]>()
   const everUndone = new Set<number>()
   for (const { version, job: id } of versions.toReversed()) {
@@ -123,14 +140,10 @@ export function changeVersions(view: StateView, path: string): readonly VersionE
     if (undone !== undefined) undos.set(version, undone)
     for (const one of undone ?? []) everUndone.add(one)
   }
-  // A queued edit declares a second version if its base was rolled back.
-  const firstOf = new Map(versions.map(({ job, version }) => [job, version]))
   const gone = new Set<number>()
   for (const { version } of versions)
     for (const one of gone.has(version) ? [] : (undos.get(version) ?? [])) gone.add(one)
-  return versions.filter(
-    ({ version, job }) => !gone.has(version) && !undos.has(version) && firstOf.get(job) === version,
-  )
+  return { undos, gone }
 }
 
 function undoneBy(
