@@ -57,7 +57,8 @@ export function sendToWaits(
   return [...waiting].map(group => send(waitAddress(waitName(context, group)), { ...event, job: context.id }))
 }
 
-function unstarted({ plan, outcomes }: Waits): readonly GroupOrder[] {
+/** Returns the order of each group that comes after others, and whose rollout has not started. */
+export function unstarted({ plan, outcomes }: Waits): readonly GroupOrder[] {
   return (plan?.order ?? []).filter(({ group }) => isUnstarted(outcomes, group))
 }
 

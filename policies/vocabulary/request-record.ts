@@ -13,6 +13,8 @@ export interface ProcessMemory {
   readonly hasFailed: boolean
   /** Its successes per slot before failures from which it has not recovered. */
   readonly lostPace?: number
+  /** Refusals kept its bake from ending on time, because a later group waits. Since fold version 36. */
+  readonly wasHeld?: true
 }
 
 export type RequestMemory = Readonly<Record<'wave' | 'earlier', readonly ProcessMemory[]>>

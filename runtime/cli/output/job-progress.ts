@@ -100,10 +100,12 @@ export function groupLines(job: JobView, nowMs = nodeClock.wallMs()): readonly P
   return all.length > shown.size ? [...lines, { step: more, text: more }] : lines
 }
 
-function stepOf({ group, outcome, progress }: GroupOutcome): string {
+function stepOf({ group, outcome, progress, evidence }: GroupOutcome): string {
   const { phase = outcome, wave, step, nodes, waitsFor } = progress ?? {}
+  // A warning about requests can change what the step waits for.
+  const hasWarning = evidence?.basis === 'warning'
   // Only the text of a rollout has counts.
-  return [group, phase, wave?.index, nodes === undefined ? waitsFor : step].join(' ')
+  return [group, phase, wave?.index, nodes === undefined ? waitsFor : step, progress && hasWarning].join(' ')
 }
 
 function groupText({ outcome, reason, progress }: GroupOutcome, nowMs: number): string {

@@ -24,11 +24,15 @@ const HEALTHY_RATE_MAX = 0.5
 export interface Rules {
   /** The number of slots for which a rise must last. */
   readonly shortest: number
+  /** The slot at which the bake time is over. */
+  readonly bakeDue: number
   /** The slot at which a wave stops waiting for its answers. */
   readonly answersDue: number
   /** The slot from which refusals raise a warning. */
   readonly warningsDue: number
   readonly stopsRefusals: boolean
+  /** The name of the group, if a later group waits for it to commit the change. */
+  readonly awaitedGroup: string | undefined
   /** The nodes have passed their bake, so only harm counts, and missing requests do not. */
   readonly hasPassed: boolean
 }
@@ -43,7 +47,7 @@ export interface ProcessFinding extends Finding {
 
 export interface ProcessVerdict extends ProcessFinding {
   readonly memory: ProcessMemory
-  /** Clear refusals that stop nothing. */
+  /** Clear refusals that roll nothing back. */
   readonly warning?: string
 }
 
@@ -53,13 +57,16 @@ export function judgeProcess(process: ProcessEvidence, rules: Rules, known?: Pro
   const ejection = ejectionFinding(process, known?.lostPace)
   const sum = sumOfRequests(process.recent)
   const answers = rules.stopsRefusals ? successesOf(sum) : sum.total - sum.failed
+  const hold = holdOf(refusals, rules)
+  const wasHeld = known?.wasHeld ?? (hold !== undefined && process.slotCount >= rules.bakeDue)
   const memory: ProcessMemory = {
     process: process.name,
     answers: Math.min(ANSWERS_MIN, Math.max(answers, known?.answers ?? 0)),
     hasFailed: sum.failed > 0 || known?.hasFailed === true,
     ...(ejection && { lostPace: ejection.pace }),
+    ...(wasHeld && { wasHeld }),
   }
-  const suspicion = suspicionOf(process) ?? stopping
+  const suspicion = suspicionOf(process) ?? stopping ?? hold
   const warning =
     refusals?.isClear && !stopping && process.slotCount >= rules.warningsDue ? refusals.text : undefined
   const finding =
@@ -115,16 +122,33 @@ function suspicionOf(process: ProcessEvidence): ProcessFinding | undefined {
     : { verdict: 'inconclusive', text: rates, isFailing: true }
 }
 
+/**
+ * With one reference, harmful refusals may have another cause, so they roll nothing back. But a commit would pass the
+ * change to the next environment, so the bake continues while they last.
+ */
+function holdOf(
+  refusals: Refusals | undefined,
+  { stopsRefusals, awaitedGroup: group }: Rules,
+): Finding | undefined {
+  if (!stopsRefusals || group === undefined || !refusals?.isClear || !refusals.isHarmful) return undefined
+  const accept = `run konor rollout abort ${group}, and then konor rollout retry ${group} --ignore-requests`
+  return {
+    verdict: 'unknown',
+    text: `${refusals.text}. A later group waits for the change, so it does not commit while that lasts. If the refusals are intended, ${accept}`,
+  }
+}
+
 /** Returns what keeps a bake from ending. */
 function blockerOf(
   process: ProcessEvidence,
   { answersDue }: Rules,
-  { answers, hasFailed }: ProcessMemory,
+  { answers, hasFailed, wasHeld }: ProcessMemory,
   suspicion: Finding | undefined,
 ): ProcessFinding | undefined {
   const { name, baseline, slotCount } = process
   if (suspicion?.verdict === 'unknown') return suspicion
-  if (haveStopped(process))
+  // A test run may end with negative tests. Its end is no loss of traffic, if it had successes and outlasted the bake.
+  if (haveStopped(process) && !(wasHeld && answers >= ANSWERS_MIN))
     return (
       suspicion ?? {
         verdict: 'unknown',

@@ -43,6 +43,8 @@ export interface RequestEvidence extends SymptomOptions {
   /** The routes that roll the candidate back. */
   readonly routes?: readonly RouteVerdict[]
   readonly onRefusals?: PolicyOptions['onRefusals']
+  /** The name of the group, if a later group waits for it to commit the change. */
+  readonly awaitedGroup?: string | undefined
   /** The rollout waits, so the wave is judged like the earlier ones. */
   readonly isWaiting?: boolean
   /** From the last verdict on this wave. */
@@ -133,9 +135,11 @@ function judgePool(
   const others = [...unchanged, ...withCandidate(pool === 'wave' ? (evidence.earlier ?? []) : [])]
   const rules = {
     shortest: bakeMs > MINUTE * REQUEST_SLOT_MS ? MINUTE : HALF_MINUTE,
+    bakeDue: Math.floor(bakeMs / REQUEST_SLOT_MS),
     answersDue: (bakeMs + Math.min(ANSWERS_WAIT_MS_MAX, progressTimeoutMs)) / REQUEST_SLOT_MS,
     warningsDue: Math.floor(Math.min(bakeMs, WARNINGS_WAIT_MS_MAX) / REQUEST_SLOT_MS),
     stopsRefusals: onRefusals === 'rollback',
+    awaitedGroup: evidence.awaitedGroup,
     hasPassed: pool === 'earlier' || isWaiting === true,
   }
   const names = new Set(changed.flatMap(({ processes }) => processes.map(({ process }) => process)))

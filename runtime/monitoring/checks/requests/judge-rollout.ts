@@ -1,9 +1,11 @@
-import { policyRunAddress } from '../../../../actors/domain/addresses.ts'
+import { jobAddress, policyRunAddress } from '../../../../actors/domain/addresses.ts'
 import { durationMs, isDuration } from '../../../../actors/domain/duration.ts'
 import { REQUEST_PROCESSES_MAX } from '../../../../actors/domain/request-counts.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
+import { unstarted } from '../../../../actors/job/order.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { judgeRequests, type RequestVerdict } from './judge-requests.ts'
 import type { RequestPoll } from './request-poll.ts'
 import { stopsChange } from './route-findings.ts'
@@ -49,6 +51,7 @@ async function judgeSample(
     bakeMs: msOf(options.bake) ?? 0,
     progressTimeoutMs: msOf(options.progressTimeout),
     onRefusals: options.onRefusals,
+    awaitedGroup: isAwaited(view, group) ? group : undefined,
     onSlow: options.onSlow,
     onStoppedWork: options.onStoppedWork,
     memory: requests?.samples.at(-1)?.wave === index ? requests.memory : undefined,
@@ -57,6 +60,15 @@ async function judgeSample(
     .filter(name => !verdict.memory.wave.some(({ process }) => process === name))
     .map(process => ({ process, hasCounts: false }))
   return { ...verdict, unjudged: [...uncounted, ...(verdict.unjudged ?? [])].slice(0, REQUEST_PROCESSES_MAX) }
+}
+
+/** Whether a later group waits for a change in this group's candidate. */
+function isAwaited(view: StateView, group: string): boolean {
+  const { job, carries = [] } = groupNamed(view, group)?.candidate ?? {}
+  return (job === undefined ? [] : [job, ...carries])
+    .flatMap(id => contextAt(view, jobAddress(id)) ?? [])
+    .flatMap(unstarted)
+    .some(({ upstream }) => upstream.some(one => one.group === group))
 }
 
 function msOf(option: unknown): number | undefined {

@@ -32,6 +32,8 @@ export interface Refusals {
   readonly text: string
   /** The rise is no chance, so it deserves a warning. */
   readonly isClear: boolean
+  /** The refusals took the place of successes, unlike those of a scanner. */
+  readonly isHarmful: boolean
   /** The verdict under `onRefusals: rollback`. */
   readonly verdict: 'failed' | 'inconclusive' | 'passed'
 }
@@ -55,11 +57,12 @@ export function refusalsOf(original: ProcessEvidence, shortest: number): Refusal
   return {
     text: ratesText(process, window, 'refused'),
     isClear: window > TEN_SECONDS && isHalved(window, PROOF),
+    isHarmful: fate === 'refused',
     verdict: mayStop ? (isProven ? 'failed' : 'inconclusive') : 'passed',
   }
 }
 
-/** An older baseline may be from a busier time of day. */
+/** An older baseline may be from a busier time of day. Only nodes without the change can show that. */
 function expectedPace(
   { baseline, controls, nodeRatio, slotCount }: ProcessEvidence,
   window: number,
@@ -67,7 +70,7 @@ function expectedPace(
   const [before, others] = [paceIn(baseline), paceIn(controls.slice(0, window))]
   const present = { ...others, durationMs: others.durationMs / nodeRatio }
   const isQuieter = present.successes / present.durationMs < before.successes / before.durationMs
-  return slotCount > REQUEST_SLOTS_MAX && isQuieter ? present : before
+  return slotCount > REQUEST_SLOTS_MAX && controls.length > 0 && isQuieter ? present : before
 }
 
 function paceIn(slots: Slots): RequestPace {

@@ -49,6 +49,8 @@ interface CurrentRollout {
   readonly rollout: RolloutView
   readonly phase: GroupPhase
   readonly waitsForNodes?: boolean
+  /** The finding about its requests, while refusals keep the bake from ending. */
+  readonly refusals?: string | undefined
   /** Infinite if no time can be given. So is every time that depends on it. */
   readonly endMs: number
 }
@@ -151,10 +153,13 @@ function currentRollout(
   )
   // The timer of a closed window is only the next check of the calendar. The text names the opening time.
   if (MANUAL_PHASES.includes(phase) || phase === 'awaiting-window') return { rollout, phase, endMs: Infinity }
+  const requests = run && contextOf(run).requests
+  const isHeld = requests?.judgement === 'unclear' && requests.warning !== undefined
   return {
     rollout,
     phase,
     waitsForNodes: phase === 'rolling' && run !== undefined && rolloutBlockers(view, run) !== undefined,
+    refusals: isHeld ? rollout.requestFinding : undefined,
     endMs: wallMs + durations.leftMs(view, name, rollout, now.timeMs + wallMs - now.wallMs),
   }
 }
@@ -181,7 +186,9 @@ function groupProgress(facts: ProgressFacts, job: string, group: string): GroupP
   const { phase, rollout } = own
   const { wave, step, counts, reason = groupNamed(view, group)?.reason } = rollout
   const isStopped = phase === 'paused' || phase === 'rolling-back'
-  const waitsFor = [...new Set([carrierText(view, job, group), isStopped && reason, rollout.waitsFor])]
+  const waitsFor = [
+    ...new Set([carrierText(view, job, group), isStopped && reason, rollout.waitsFor, own.refusals]),
+  ]
     .filter(Boolean)
     .join('; ')
   return {
