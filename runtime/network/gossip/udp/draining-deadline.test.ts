@@ -62,6 +62,15 @@ test('blocking in setImmediate makes a plain timer accuse, but never a draining 
   t.is(accused.honest, 0)
 })
 
+test('reports the lag of a timer that a new deadline replaces', async t => {
+  const due = deferred<number>()
+  const deadline = new DrainingDeadline({ clock: nodeClock, onDue: due.resolve, onSuspended: () => {} })
+  deadline.set(nodeClock.monotonicMs() + 1)
+  block()
+  deadline.set(nodeClock.monotonicMs() + 1)
+  t.true((await due.promise) >= BLOCK_MS - 2)
+})
+
 test('reports the event loop lag', async t => {
   const due = deferred<number>()
   const deadline = new DrainingDeadline({ clock: nodeClock, onDue: due.resolve, onSuspended: () => {} })

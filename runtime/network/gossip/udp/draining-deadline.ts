@@ -27,6 +27,8 @@ export interface DrainingDeadlineOptions {
 export class DrainingDeadline {
   readonly #options: DrainingDeadlineOptions
   #dueMs = Infinity
+  /** When the running timer should fire. */
+  #wakeMs = Infinity
   #reads = 0
   #worstLagMs = 0
   #drainingSinceMs = 0
@@ -71,15 +73,22 @@ export class DrainingDeadline {
 
   #sleep(): void {
     this.#cancel()
+    const nowMs = this.#endSleep()
     if (this.#stopped || this.#dueMs === Infinity) return
-    const nowMs = this.#options.clock.monotonicMs()
-    const wakeMs = Math.max(nowMs, Math.min(this.#dueMs, nowMs + LAG_SAMPLE_MS))
-    this.#cancel = this.#options.clock.startTimer(wakeMs - nowMs, () => this.#onWake(wakeMs))
+    this.#wakeMs = Math.max(nowMs, Math.min(this.#dueMs, nowMs + LAG_SAMPLE_MS))
+    this.#cancel = this.#options.clock.startTimer(this.#wakeMs - nowMs, () => this.#onWake())
   }
 
-  #onWake(wakeMs: number): void {
+  /** Records the timer's lag, and returns the time. After a stall, a datagram can replace that timer before it fires. */
+  #endSleep(): number {
     const nowMs = this.#options.clock.monotonicMs()
-    this.#worstLagMs = Math.max(this.#worstLagMs, nowMs - wakeMs)
+    this.#worstLagMs = Math.max(this.#worstLagMs, nowMs - this.#wakeMs)
+    this.#wakeMs = Infinity
+    return nowMs
+  }
+
+  #onWake(): void {
+    const nowMs = this.#endSleep()
     if (nowMs < this.#dueMs) return this.#sleep()
     this.#drainingSinceMs = nowMs
     this.#drainTurn(1, this.#reads)
