@@ -4,7 +4,6 @@ import { runCompany } from './run-company.ts'
 /** One rollback holds up both merges. `docs/reference/simulator.md` has the causes. */
 const ROLLED_BACK = ['1: banner="good" needed a person', '1: search="good" needed a person']
 const KNOWN_MISSES: Readonly<Record<number, readonly string[]>> = {
-  2: ['5: billing-prod has no alert'],
   7: ROLLED_BACK,
   9: ROLLED_BACK,
   10: ROLLED_BACK,
