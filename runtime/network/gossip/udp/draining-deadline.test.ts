@@ -64,11 +64,19 @@ test('blocking in setImmediate makes a plain timer accuse, but never a draining 
 
 test('reports the lag of a timer that a new deadline replaces', async t => {
   const due = deferred<number>()
-  const deadline = new DrainingDeadline({ clock: nodeClock, onDue: due.resolve, onSuspended: () => {} })
-  deadline.set(nodeClock.monotonicMs() + 1)
-  block()
-  deadline.set(nodeClock.monotonicMs() + 1)
-  t.true((await due.promise) >= BLOCK_MS - 2)
+  const timers: (() => void)[] = []
+  let nowMs = 0
+  const clock = {
+    monotonicMs: () => nowMs,
+    wallMs: () => nowMs,
+    startTimer: (_ms: number, fire: () => void) => (timers.push(fire), () => {}),
+  }
+  const deadline = new DrainingDeadline({ clock, onDue: due.resolve, onSuspended: () => {} })
+  deadline.set(10)
+  nowMs = 2_010
+  deadline.set(nowMs)
+  timers.at(-1)?.()
+  t.is(await due.promise, 2_000)
 })
 
 test('reports the event loop lag', async t => {
