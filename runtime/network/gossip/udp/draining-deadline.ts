@@ -79,7 +79,7 @@ export class DrainingDeadline {
     this.#cancel = this.#options.clock.startTimer(this.#wakeMs - nowMs, () => this.#onWake())
   }
 
-  /** Records the timer's lag, and returns the time. After a stall, a datagram can replace that timer before it fires. */
+  /** Records the timer's lag, and returns the time. After a stall, a datagram can replace that timer first. */
   #endSleep(): number {
     const nowMs = this.#options.clock.monotonicMs()
     this.#worstLagMs = Math.max(this.#worstLagMs, nowMs - this.#wakeMs)
