@@ -252,6 +252,9 @@ function mayRefuse(evidence: Evidence, request: Request): boolean {
   if (code === 'INVALID') return mayViolateSchema(evidence, request)
   // The repeat of a stopped removal is a retry, which needs the right to control each group.
   if (code === 'DENIED') return operation.set.length === 0 && isDisturbed(evidence, at)
+  // An urgent write that only adds `tls` beside `mtls` looks like a typing error.
+  if (code === 'NEEDS_FORCE')
+    return operation.isUrgent && Object.keys(request.changes).every(key => key.endsWith('tls'))
   if (code === 'NOT_FOUND') return operation.remove.length > 0
   return code === 'VERSIONS_DIFFER' && isDisturbed(evidence, at)
 }
