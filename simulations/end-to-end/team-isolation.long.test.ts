@@ -40,7 +40,8 @@ test("no route leaks a team's unshared resources to a member of another team", a
     jobs.slice(-4).map(({ state }) => state),
     ['succeeded', 'succeeded', 'failed', 'succeeded'],
   )
-  const last = await apply('Team', { name: 'the-last-one' }, { members: [] })
+  await apply('Namespace', { path: '/both' }, { approvals: 0, roles: { viewer: ['a', 'b'] } })
+  const last = await apply('ConfigSet', { path: '/both/the-last-one' }, { entries: { a: 1 } })
   const walk = {
     url: platform.url,
     guesses: [
