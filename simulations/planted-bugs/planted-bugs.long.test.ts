@@ -7,8 +7,8 @@ import { firstFailureOf } from './run-test-file.ts'
 
 const ROOT = findProjectRoot()
 const PLANT = new URL('plant.js', import.meta.url).href
-/** Limits how long a hung test can run. */
-const TIMEOUT_MS = 120_000
+/** Limits how long a hung test can run. A timeout is no detection. */
+const TIMEOUT_MS = 15 * 60_000
 
 /** One bug per detecting test file, or all bugs with `KONOR_TEST=full`. */
 const PLANTED =

@@ -50,12 +50,14 @@ export async function firstFailureOf(
     failure = `${type}: ${test || (err?.message ?? '')}`
     worker.exit()
   })
-  // A hang also counts as detection.
+  let hasTimedOut = false
   const timer = setTimeout(() => {
-    failure ??= 'timed out'
+    hasTimedOut = failure === undefined
     worker.exit()
   }, timeoutMs)
   await worker.promise
   clearTimeout(timer)
+  // On a busy machine, a test that would pass can time out too.
+  if (hasTimedOut) throw new Error(`${file} neither failed nor ended within ${timeoutMs} ms`)
   return failure
 }
