@@ -21,7 +21,14 @@ const PUBLIC = [
 
 /** This checkout provides these folders and files, except for the paths that match `OF_RELEASE`. */
 const LIBRARIES = ['agent/go', 'agent/java', 'agent/python', 'runtime/go']
-const PROGRAMS = ['build', '.ci', 'docs/install', 'docs/reference/openapi.json']
+const PROGRAMS = [
+  'build',
+  '.ci',
+  'docs/install',
+  'docs/reference/openapi.json',
+  'package.json',
+  'package-lock.json',
+]
 /** Images, packages and the single file are bundled from these, and not from `build`. */
 const SOURCES = ['actors', 'agent', 'policies', 'runtime', 'simulations']
 
@@ -46,6 +53,9 @@ function replaceProduct(folder) {
     return !isOfRelease(path) && !/\/(target|node_modules)$/.test(path)
   }
   for (const path of [...SOURCES, ...PROGRAMS]) cpSync(path, join(folder, path), { recursive: true, filter })
+  // The programs need this checkout's versions of the packages, so the tests get those too.
+  rmSync(join(folder, 'node_modules'), { recursive: true })
+  cpSync('node_modules', join(folder, 'node_modules'), { recursive: true, verbatimSymlinks: true })
 }
 
 const [release, ...selection] = process.argv.slice(2)
@@ -79,7 +89,7 @@ await runQueue(moves, 1, record.add)
 
 replaceProduct(folder)
 process.chdir(folder)
-// The images get the release's version, so this checkout's chart must name that version too.
+// The images get this checkout's version, so the release's examples must name that version too.
 execFileSync(process.execPath, ['.ci/sync-version.mjs'], { stdio: 'inherit' })
 
 const runs = files
