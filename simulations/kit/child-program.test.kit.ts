@@ -184,7 +184,8 @@ export class ChildProgram {
   async #lastOutput(closed: Promise<void>): Promise<void> {
     let timer: NodeJS.Timeout | undefined
     const timeout = new Promise<void>(resume => {
-      timer = setTimeout(resume, CLOSE_TIMEOUT_MS)
+      // If this process was blocked, the timer fires before the pipes are read. An immediate follows that read.
+      timer = setTimeout(() => setImmediate(resume), CLOSE_TIMEOUT_MS)
     })
     await Promise.race([closed, timeout])
     clearTimeout(timer)
