@@ -9,14 +9,15 @@ import type { GroupHost } from './groups/group-host.ts'
 import { TestCentral } from './test-central.test.kit.ts'
 
 const SPEED = 50
-const clock: Clock = {
+/** On this clock, a real write of 300 ms counts as hung, so the disk is then reported as unwritable. */
+const fastClock: Clock = {
   wallMs: () => nodeClock.wallMs(),
   monotonicMs: () => nodeClock.monotonicMs() * SPEED,
   startTimer: (delayMs, fire) => nodeClock.startTimer(delayMs / SPEED, fire),
 }
 const refuse = () => Promise.reject(Object.assign(new Error('no space'), { code: 'ENOSPC' }))
 
-async function running(t: ExecutionContext) {
+async function running(t: ExecutionContext, clock = fastClock) {
   const transport = createMemoryTransport()
   const central = new TestCentral()
   central.heartbeatMs = 60_000
@@ -71,7 +72,7 @@ test('a node with a full disk rejects the bundle once it is no longer excused', 
 })
 
 test('a bundle that is too large for the free space is rejected, even by an excused node', async t => {
-  const { central, space, at, reaches } = await running(t)
+  const { central, space, at, reaches } = await running(t, nodeClock)
   space.freeBytes = 8_192
   central.desire('web', { committed: at(2), excused: true })
   await reaches(2, 'rejected')
