@@ -1,6 +1,9 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import test from 'ava'
 import { joinNode, manifests, startTestCentral } from '../kit/central.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
+
+const TIMER_HOLD_MS = 25_000
 
 const NODES = {
   primary: { zone: 'a', role: 'primary' },
@@ -18,6 +21,7 @@ const declared = (limit: number, waves: string): string =>
 test('real agents get a change one zone at a time, and then replica by replica', async t => {
   t.timeout(180_000)
   const { root } = await startTestCentral(t)
+  const startedMs = performance.now()
   await root('POST', 'apply', declared(0, '[1]'))
   await pollUntil('the group starts', async () => (await root('GET', 'groups/db')).body.committed?.revision)
   const order: string[] = []
@@ -37,6 +41,8 @@ test('real agents get a change one zone at a time, and then replica by replica',
     const { body } = await root('GET', `groups/db/revisions/${limit + 1}/timeline`)
     return body.waves.map((wave: { target: string; nodes: number }) => `${wave.target}: ${wave.nodes}`)
   }
+  // No bake ends while a new central holds its timers. That must not use up the first rollout's time.
+  await sleep(TIMER_HOLD_MS - (performance.now() - startedMs))
   t.deepEqual(await rollOut(1, '[{ each: zone }]'), ['zone=a: 1', 'zone=b: 1', 'zone=c: 1'])
   t.deepEqual(order.splice(0), ['primary', 'r2', 'r1'])
 
