@@ -254,7 +254,12 @@ function mayRefuse(evidence: Evidence, request: Request): boolean {
   if (code === 'DENIED') return operation.set.length === 0 && isDisturbed(evidence, at)
   // An urgent write that only adds `tls` beside `mtls` looks like a typing error.
   if (code === 'NEEDS_FORCE')
-    return operation.isUrgent && Object.keys(request.changes).every(key => key.endsWith('tls'))
+    return (
+      operation.isUrgent &&
+      operation.set.length > 0 &&
+      /only adds the new key [em]?tls:/.test(refusal?.message ?? '') &&
+      Object.keys(request.changes).every(key => key.endsWith('tls'))
+    )
   if (code === 'NOT_FOUND') return operation.remove.length > 0
   return code === 'VERSIONS_DIFFER' && isDisturbed(evidence, at)
 }
