@@ -42,7 +42,7 @@ test('real agents get a change one zone at a time, and then replica by replica',
     return body.waves.map((wave: { target: string; nodes: number }) => `${wave.target}: ${wave.nodes}`)
   }
   // No bake ends while a new central holds its timers. That must not use up the first rollout's time.
-  await sleep(TIMER_HOLD_MS - (performance.now() - startedMs))
+  await sleep(Math.max(0, TIMER_HOLD_MS - (performance.now() - startedMs)))
   t.deepEqual(await rollOut(1, '[{ each: zone }]'), ['zone=a: 1', 'zone=b: 1', 'zone=c: 1'])
   t.deepEqual(order.splice(0), ['primary', 'r2', 'r1'])
 
