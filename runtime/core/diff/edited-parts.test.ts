@@ -48,6 +48,38 @@ test('a copy of an edit differs from another new value', t => {
     t.deepEqual(editedParts(lines('abcd'), lines(edited), lines(changed)), [{ place: 'line 2', result }])
 })
 
+test('a new layout of a line does not replace its setting', t => {
+  const [base, edited] = ['on = 1\nb = 1\n', 'on = 0\nb = 1\n']
+  for (const line of ['on   = 1', '  on=1', 'on = 1,', 'on = 1 # for all', 'on = 1\r']) {
+    t.is(reverted(base, edited, `${line}\nb = 2\n`), 'line 1', line)
+    t.is(reverted(base, edited, `${line.replace('1', '0')}\nb = 2\n`), '', line)
+  }
+  t.is(reverted('a:\n  b: 1\nc: 1\n', 'a:\nb: 1\nc: 1\n', 'a:\n  b: 1\nc: 2\n'), 'line 2')
+})
+
+test('JSON compares by member, in any layout', t => {
+  for (const indent of [0, 2]) {
+    const [base, edited] = [JSON.stringify({ n: 1, on: true }, null, indent), '{ "on": false, "n": 1 }']
+    t.is(reverted(base, edited, JSON.stringify({ n: 1, on: true, z: 1 }, null, indent)), 'on')
+    t.is(reverted(base, edited, JSON.stringify({ n: 1, on: false, z: 1 }, null, indent)), '')
+  }
+})
+
+test('an item of a list that both sides changed compares by member', t => {
+  const [a, b, c] = ['a', 'b', 'c'].map(name => ({ name, on: true, n: 1 }))
+  const edited = [a, { ...b, on: false }]
+  t.is(reverted([a, b], edited, [a, { ...b, n: 2 }]), '[1].on')
+  t.is(reverted([a, b], edited, [a, { ...c, on: false, n: 3 }, { ...b, n: 2 }]), '[1].on')
+  t.is(
+    reverted([a, b], edited, [
+      { ...a, n: 2 },
+      { ...b, on: false, n: 2 },
+    ]),
+    '',
+  )
+  t.is(reverted([a, b], edited, [a]), '')
+})
+
 test('a removed line is found in a text that differs too much for a diff', t => {
   const text = (period: number): string => Array.from({ length: 4_000 }, (_, at) => at % period).join('\n')
   const around = (line: string, period: number): string => [text(period), line, line, text(period)].join('\n')

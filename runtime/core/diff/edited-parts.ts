@@ -6,6 +6,7 @@
  *     a=1 b=1   a=0 b=1   a=0 b=2   copied
  *     a=1 b=1   a=0 b=1   a=2 b=1   replaced
  */
+import { parseJsonTree } from './change-parts.ts'
 import { diffSequence, type Edit } from './diff-sequence.ts'
 import { isTree, memberPath } from './member-changes.ts'
 
@@ -20,6 +21,12 @@ export interface EditedPart {
 /** Blank lines and plain comments configure nothing. A comment without a space may be a directive, as `#include` is. */
 const INERT_LINE = /^\s*(?:(?:#|;|\/\/)(?:\s|$)|$)/
 
+/** Spacing, a final comma and a final comment. A merge often changes them in lines whose settings it keeps. */
+const LAYOUT = /\s(?:#|\/\/)\s.*|,\s*$|\s/g
+
+/** The successor of a list's rewritten item is the most similar new item within this distance. */
+const SHIFT_MAX = 8
+
 /**
  * Returns the parts in which `edited` differs from `base`. There are none if `changed` has another type than `base`,
  * or if the value has no parts. `edited` counts as empty if it has another type.
@@ -31,11 +38,9 @@ export function editedParts(
   path = '',
 ): readonly EditedPart[] {
   if (typeof base === 'string' && typeof changed === 'string')
-    return editedLines(base, typeof edited === 'string' ? edited : '', changed, path)
-  if (Array.isArray(base) && Array.isArray(changed)) {
-    const items = Array.isArray(edited) ? edited : []
-    return editedItems(base.map(textOf), items.map(textOf), changed.map(textOf), at => `${path}[${at}]`)
-  }
+    return editedText(base, typeof edited === 'string' ? edited : '', changed, path)
+  if (Array.isArray(base) && Array.isArray(changed))
+    return editedList(base, Array.isArray(edited) ? edited : [], changed, path)
   if (!isMap(base) || !isMap(changed)) return []
   const members = isMap(edited) ? edited : {}
   return Object.keys({ ...base, ...members }).flatMap((name): readonly EditedPart[] => {
@@ -62,20 +67,63 @@ function textOf(value: unknown): string {
   return JSON.stringify(value, sorted) ?? ''
 }
 
-function editedLines(base: string, edited: string, changed: string, path: string): readonly EditedPart[] {
-  if (![base, edited, changed].some(text => text.includes('\n'))) return []
-  const linesOf = (text: string): readonly string[] => text.split('\n').filter(line => !INERT_LINE.test(line))
+/** Uses the most lenient comparison that sees the edit. An edit of only the indentation can matter, as in YAML. */
+function editedText(base: string, edited: string, changed: string, path: string): readonly EditedPart[] {
+  const [was, is, next] = [base, edited, changed].map(parseJsonTree)
+  const members = is === undefined ? [] : editedParts(was, is, next, path)
+  if (members.length > 0 || ![base, edited, changed].some(text => text.includes('\n'))) return members
+  const lines = editedLines(base, edited, changed, path, line => line.replace(LAYOUT, ''))
+  return lines.length > 0 ? lines : editedLines(base, edited, changed, path, line => line)
+}
+
+function editedList(
+  base: readonly unknown[],
+  edited: readonly unknown[],
+  changed: readonly unknown[],
+  path: string,
+): readonly EditedPart[] {
+  const placeOf = (at: number): string => `${path}[${at}]`
+  return editedItems(
+    base.map(textOf),
+    edited.map(textOf),
+    changed.map(textOf),
+    placeOf,
+    (from, at, change) => {
+      const [was, is] = [base[from], edited[at]]
+      const distanceOf = (item: unknown): number =>
+        Math.min(...[was, is].map(one => editedParts(one, item, one).length))
+      const near = Math.min(change.newStart + from - change.oldStart, change.newEnd)
+      const [successor] = changed
+        .slice(Math.max(change.newStart, near - SHIFT_MAX), Math.min(change.newEnd, near + SHIFT_MAX))
+        .map(item => ({ item, distance: distanceOf(item) }))
+        .sort((a, b) => a.distance - b.distance)
+      return editedParts(was, is, successor?.item, placeOf(at))
+    },
+  )
+}
+
+function editedLines(
+  base: string,
+  edited: string,
+  changed: string,
+  path: string,
+  compared: (line: string) => string,
+): readonly EditedPart[] {
+  const linesOf = (text: string): readonly string[] =>
+    text.split('\n').flatMap(line => (INERT_LINE.test(line) ? [] : compared(line)))
   const numbers = edited.split('\n').flatMap((line, at) => (INERT_LINE.test(line) ? [] : at + 1))
   const placeOf = (at: number): string =>
     `${path} line ${numbers[at] ?? (numbers.at(-1) ?? 0) + 1}`.trimStart()
   return editedItems(linesOf(base), linesOf(edited), linesOf(changed), placeOf)
 }
 
+/** `partsOf` compares inside an item that both sides rewrote. It gets the item's indexes in `base` and `edited`. */
 function editedItems(
   base: readonly string[],
   edited: readonly string[],
   changed: readonly string[],
   placeOf: (index: number) => string,
+  partsOf?: (from: number, at: number, change: Edit) => readonly EditedPart[],
 ): readonly EditedPart[] {
   const [inBase, inEdited, inChanged] = [new Set(base), new Set(edited), new Set(changed)]
   const changes = diffSequence(base, changed)
@@ -90,7 +138,7 @@ function editedItems(
       .slice(newStart, newEnd)
       .map((item, at) => isDropped[newStart + at] === 1 && (inBase.has(item) || !inChanged.has(item)))
     const isCopied = isMissing.length > 0 && !isMissing.includes(true)
-    const removed = base.slice(oldStart, oldEnd).map((item, at): EditedPart => {
+    const removed = base.slice(oldStart, oldEnd).flatMap((item, at): readonly EditedPart[] => {
       // A diff shows a moved item as rewritten, and so every item of a range that exceeds its limits.
       const isMoved = !isCopied && !inEdited.has(item) && inChanged.has(item)
       // Two diffs may place the removal of a block differently, if it begins or ends like its neighbor.
@@ -99,13 +147,17 @@ function editedItems(
         by => base[oldStart + at + by] === item && isRewritten[oldStart + at + by] === 1,
       )
       const isSame = newStart === newEnd ? isDeleted[oldStart + at] === 1 : isCopied
-      return {
-        place: placeOf(newStart + Math.min(at, Math.max(0, isMissing.length - 1))),
-        result: isMoved || !isGone ? 'reverted' : isSame ? 'copied' : 'replaced',
-      }
+      const index = newStart + Math.min(at, Math.max(0, isMissing.length - 1))
+      const result = isMoved || !isGone ? 'reverted' : isSame ? 'copied' : 'replaced'
+      const change =
+        partsOf && result === 'replaced' && at < isMissing.length
+          ? changes.find(one => one.oldEnd > oldStart + at)
+          : undefined
+      const inner = (change && partsOf?.(oldStart + at, index, change)) ?? []
+      return inner.length > 0 ? inner : [{ place: placeOf(index), result }]
     })
     // The removed items answer for their replacements, unless the change copies only some of a longer replacement.
-    if (removed.length >= isMissing.length || (removed.length > 0 && !isMissing.includes(false)))
+    if (oldEnd - oldStart >= isMissing.length || (oldEnd > oldStart && !isMissing.includes(false)))
       return removed
     const added = isMissing.map((isLost, at): EditedPart => ({
       place: placeOf(newStart + at),
