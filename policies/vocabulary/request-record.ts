@@ -5,16 +5,24 @@ import { type RequestComparison, sumOfRequests } from '../../actors/domain/reque
 /** Above this number of samples, neighbours within a wave are merged. */
 const SAMPLES_MAX = 120
 
+/** Recorded only while a later group waits for the change. Since fold version 36. */
+export interface HoldMemory {
+  /** The successes per slot before the change, while refusals hold it. */
+  readonly heldPace?: number
+  /** The process kept half of its successes for a while with the change. */
+  readonly hasServed?: true
+  /** Refusals kept the bake from ending on time. */
+  readonly wasHeld?: true
+}
+
 /** What the judge knows about a process beyond the three minutes that agents retain. */
-export interface ProcessMemory {
+export interface ProcessMemory extends HoldMemory {
   readonly process: string
   /** Its good responses with the candidate, up to the required number. */
   readonly answers: number
   readonly hasFailed: boolean
   /** Its successes per slot before failures from which it has not recovered. */
   readonly lostPace?: number
-  /** Refusals kept its bake from ending on time, because a later group waits. Since fold version 36. */
-  readonly wasHeld?: true
 }
 
 export type RequestMemory = Readonly<Record<'wave' | 'earlier', readonly ProcessMemory[]>>

@@ -130,6 +130,48 @@ drill(
   },
 )
 
+for (const [name, load, afterS] of [
+  ['keeps a public page', { perSecond: PER_SECOND / 10, refusalsPerSecond: PER_SECOND }, 400],
+  [
+    'keeps a public page, and is paused',
+    { perSecond: PER_SECOND / 10, refusalsPerSecond: PER_SECOND },
+    PAUSE_S,
+  ],
+  ['is quiet', { perSecond: 0, refusalsPerSecond: 0.1 }, 600],
+] as const)
+  drill(
+    `a refused change stays when its users give up, if staging ${name}`,
+    async (t, { stage, reaches, setStagingLoad }) => {
+      if (name === 'is quiet') setStagingLoad({ perSecond: 0.1 })
+      await stage.wait(200)
+      await stage.write('a write', HARMLESS)
+      setStagingLoad(load)
+      t.false(await reaches(HARMLESS, afterS))
+      setStagingLoad(IDLE)
+      t.false(await reaches(HARMLESS, 600))
+      setStagingLoad({})
+      t.true(await reaches(HARMLESS, 200 + BAKE_S))
+    },
+  )
+
+for (const [onset, healthyS] of Object.entries({ 'at once': 0, later: 120 }))
+  drill(
+    `a restart of the agents does not end the hold of refusals that began ${onset}`,
+    async (t, { stage, reaches, setStagingLoad }) => {
+      await stage.write('a write', HARMLESS)
+      await stage.wait(healthyS)
+      setStagingLoad(ONLY_REFUSALS)
+      t.false(await reaches(HARMLESS, 400))
+      for (const agent of stage.cluster.agents.values()) {
+        await agent.stop()
+        agent.start()
+      }
+      t.false(await reaches(HARMLESS, 600))
+      setStagingLoad({})
+      t.true(await reaches(HARMLESS, 60 + BAKE_S))
+    },
+  )
+
 drill('mitigations pass a change that staging refuses', async (t, { stage, reaches, alerts }) => {
   const wrong = wrongKey('first')
   const { id } = await stage.write('a wrong key', wrong)

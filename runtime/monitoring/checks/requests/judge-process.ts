@@ -17,6 +17,7 @@ import {
   TEN_SECONDS,
   usualOf,
 } from './process-evidence.ts'
+import { type Hold, holdOf } from './refusal-hold.ts'
 import { type Refusals, refusalsOf } from './refusals.ts'
 
 const HEALTHY_RATE_MAX = 0.5
@@ -57,22 +58,22 @@ export function judgeProcess(process: ProcessEvidence, rules: Rules, known?: Pro
   const ejection = ejectionFinding(process, known?.lostPace)
   const sum = sumOfRequests(process.recent)
   const answers = rules.stopsRefusals ? successesOf(sum) : sum.total - sum.failed
-  const hold = holdOf(refusals, rules)
-  const wasHeld = known?.wasHeld ?? (hold !== undefined && process.slotCount >= rules.bakeDue)
+  const group = rules.stopsRefusals ? rules.awaitedGroup : undefined
+  const hold = holdOf(process, refusals, { group, bakeDue: rules.bakeDue }, known)
   const memory: ProcessMemory = {
     process: process.name,
     answers: Math.min(ANSWERS_MIN, Math.max(answers, known?.answers ?? 0)),
     hasFailed: sum.failed > 0 || known?.hasFailed === true,
     ...(ejection && { lostPace: ejection.pace }),
-    ...(wasHeld && { wasHeld }),
+    ...hold.memory,
   }
-  const suspicion = suspicionOf(process) ?? stopping ?? hold
+  const suspicion = suspicionOf(process) ?? stopping ?? hold.refusing
   const warning =
     refusals?.isClear && !stopping && process.slotCount >= rules.warningsDue ? refusals.text : undefined
   const finding =
     failureOf(process, rules, stopping) ??
     ejection ??
-    (rules.hasPassed ? suspicion : blockerOf(process, rules, memory, suspicion)) ??
+    (rules.hasPassed ? suspicion : blockerOf(process, rules, memory, hold, suspicion)) ??
     passOf(process, rules, warning)
   return { ...finding, place: { process: process.name }, memory, ...(warning !== undefined && { warning }) }
 }
@@ -122,33 +123,18 @@ function suspicionOf(process: ProcessEvidence): ProcessFinding | undefined {
     : { verdict: 'inconclusive', text: rates, isFailing: true }
 }
 
-/**
- * With one reference, harmful refusals may have another cause, so they roll nothing back. But a commit would pass the
- * change to the next environment, so the bake continues while they last.
- */
-function holdOf(
-  refusals: Refusals | undefined,
-  { stopsRefusals, awaitedGroup: group }: Rules,
-): Finding | undefined {
-  if (!stopsRefusals || group === undefined || !refusals?.isClear || !refusals.isHarmful) return undefined
-  const accept = `run konor rollout abort ${group}, and then konor rollout retry ${group} --ignore-requests`
-  return {
-    verdict: 'unknown',
-    text: `${refusals.text}. A later group waits for the change, so it does not commit while that lasts. If the refusals are intended, ${accept}`,
-  }
-}
-
 /** Returns what keeps a bake from ending. */
 function blockerOf(
   process: ProcessEvidence,
   { answersDue }: Rules,
-  { answers, hasFailed, wasHeld }: ProcessMemory,
+  { answers, hasFailed }: ProcessMemory,
+  { unrecovered, mayEnd }: Hold,
   suspicion: Finding | undefined,
 ): ProcessFinding | undefined {
   const { name, baseline, slotCount } = process
   if (suspicion?.verdict === 'unknown') return suspicion
-  // A test run may end with negative tests. Its end is no loss of traffic, if it had successes and outlasted the bake.
-  if (haveStopped(process) && !(wasHeld && answers >= ANSWERS_MIN))
+  if (unrecovered !== undefined) return suspicion ?? unrecovered
+  if (haveStopped(process) && !mayEnd)
     return (
       suspicion ?? {
         verdict: 'unknown',
