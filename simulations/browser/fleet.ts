@@ -114,7 +114,7 @@ async function startCentral(t: TeardownContext) {
   const apiKey = await adminKey(dataDir, { random, isFirst: true })
   const world = { version: '1.0.0', clock, random, logger: silentLogger }
   const links = { transport: createTcpTransport(), link: '127.0.0.1:0', livenessGraceMs: DAY_MS }
-  const own = { journal: new MemoryJournal(), keys, apiKey, faults: noFaults }
+  const own = { journal: new MemoryJournal(), keys, apiKey, faults: noFaults, closesAccess: false }
   const { control, leader } = await composeCentral(
     { registry: REGISTRY, ...world, ...links, ...own },
     closers,

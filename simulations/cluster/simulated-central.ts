@@ -262,6 +262,7 @@ export class SimulatedCentral {
       registry: REGISTRY,
       keys,
       apiKey: API_KEY,
+      closesAccess: false,
       transport: createSimulatedTransport(this.#network, program),
       link: `${this.machine.name}:${LINK_PORT}`,
       ...(advertise === undefined ? {} : { advertise: `${advertise}:${LINK_PORT}` }),

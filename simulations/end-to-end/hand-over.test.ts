@@ -67,3 +67,20 @@ testWithNats(
     t.is(audit.filter(({ action }) => action === 'cluster.hand-over').length, 2)
   },
 )
+
+testWithNats('a new cluster on NATS has strict access, also under its next leader', async (t, program) => {
+  const cluster = await CentralsCluster.on(t, await startNats(t, program, 1))
+  const { control } = await cluster.leader()
+  t.is((await control.put('web/colour', 'red'))?.state, 'succeeded')
+  for (const name of ['before', 'after']) {
+    const { key } = (await control.send<{ key: string }>('POST', '/api/v1/keys', { name })).body
+    const written = await control.send(
+      'PUT',
+      '/api/v1/config/web/colour',
+      { value: name },
+      { 'X-API-Key': key },
+    )
+    t.is(written.status, 403, name)
+    if (name === 'before') t.is((await control.send('POST', ROUTE, {})).status, 200)
+  }
+})

@@ -10,10 +10,10 @@ import type { ComposeOptions } from './compose-options.ts'
  */
 export function claimedAccess(
   { view, position }: PositionedState,
-  { access, closesAccess }: Pick<ComposeOptions, 'access' | 'closesAccess'>,
+  { access, closesAccess = true }: Pick<ComposeOptions, 'access' | 'closesAccess'>,
 ): AccessMode | undefined {
   const before = accessOf(view)
-  if (closesAccess !== true && before?.closedSeq === undefined) return access
+  if (!closesAccess && before?.closedSeq === undefined) return access
   const strict = view.get(CLUSTER) === undefined || before?.strict === true || access?.strict === true
   const exemptTeams = before?.exemptTeams ?? declaredDocuments(view, 'team').map(({ name }) => name)
   return {

@@ -61,7 +61,7 @@ export interface CentralOptions extends RestOptions, CheckSettings {
   readonly valueKeysFile?: string
   /** Applies to the cluster while this central is the leader. */
   readonly access?: AccessMode | undefined
-  /** Defaults to true. Tests pass false to create the keys that an upgraded cluster exempts from strict access. */
+  /** As `ComposeOptions.closesAccess`. */
   readonly closesAccess?: boolean
   /** How long journal history is retained. */
   readonly keepHistoryMs?: number
@@ -145,7 +145,6 @@ async function open(
   const { conditions, tls } = operations
   const { control, leader, links, linkAddress, gossip } = await leadWhenDiskHasSpace(
     {
-      closesAccess: true,
       ...options,
       journal,
       keys,
