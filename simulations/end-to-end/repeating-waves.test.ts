@@ -38,7 +38,10 @@ test('real agents get a change one zone at a time, and then replica by replica',
       'the change commits',
       async () => (await root('GET', 'groups/db')).body.committed.revision > limit,
     )
-    const { body } = await root('GET', `groups/db/revisions/${limit + 1}/timeline`)
+    const body = await pollUntil('the timeline is complete', async () => {
+      const { body: timeline } = await root('GET', `groups/db/revisions/${limit + 1}/timeline`)
+      return timeline.isPartial !== true && timeline
+    })
     return body.waves.map((wave: { target: string; nodes: number }) => `${wave.target}: ${wave.nodes}`)
   }
   // No bake ends while a new central holds its timers. That must not use up the first rollout's time.
