@@ -175,7 +175,7 @@ export const ALERTS = {
   'refused-requests': {
     title: 'change refuses requests',
     advice:
-      'Undo the change unless the refusals are intended. It rolls back by itself only while other nodes are left to compare with.',
+      'Undo the change unless the refusals are intended. It rolls back automatically only while other nodes are left to compare with.',
     clearReason: 'the change was undone, or committed over an hour ago',
   },
   'refused-token': {
