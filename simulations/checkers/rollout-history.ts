@@ -280,8 +280,13 @@ export class RolloutHistory extends ChangeHistory {
 
   #stepsOf(start: JournalEvent, group: GroupPlan): Step[] {
     const { revision } = start
-    // Before a group's first commit, no node has values to keep.
-    const isNew = this.commitBefore(group.name, start.seq) === undefined
+    // Before a group's first commit, no node has values to keep. A group that is declared again starts anew.
+    const commitSeq = this.commitBefore(group.name, start.seq)?.seq
+    const isNew =
+      commitSeq === undefined ||
+      this.ofType('group.deleted').some(
+        one => one.group === group.name && commitSeq <= one.seq && one.seq < start.seq,
+      )
     const chain = policyChain(group.policy).map(one => ({
       ...one,
       with: {
