@@ -280,7 +280,7 @@ export class RolloutHistory extends ChangeHistory {
 
   #stepsOf(start: JournalEvent, group: GroupPlan): Step[] {
     const { revision } = start
-    // Before a group's first commit, no node has values to keep. A group that is declared again starts anew.
+    // Before a group's first commit, no node has values to keep. A group that is declared again is new.
     const commitSeq = this.commitBefore(group.name, start.seq)?.seq
     const isNew =
       commitSeq === undefined ||
