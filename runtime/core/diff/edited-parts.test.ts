@@ -80,6 +80,71 @@ test('an item of a list that both sides changed compares by member', t => {
   t.is(reverted([a, b], edited, [a]), '')
 })
 
+test('a new comma before a comment does not replace a setting', t => {
+  const text = (line: string): string => `{\n  ${line} // for all\n}\n`
+  t.is(reverted(text('"on": true'), text('"on": false'), text('"on": true,')), 'line 2')
+})
+
+test('a reindented line still has its value', t => {
+  const text = (indent: string, on: boolean): string => `a:\n${indent}on: ${on}\n`
+  t.is(reverted(text('  ', true), text('  ', false), text('    ', true)), 'line 2')
+  t.is(reverted(text('  ', true), text('  ', false), text('    ', false)), '')
+})
+
+test('an edit of the indentation stays beside an edit of a value', t => {
+  const [base, edited] = ['on: 1\na:\n  b: 1\nc: 1\n', 'on: 0\na:\nb: 1\nc: 1 # note\n']
+  t.is(reverted(base, edited, 'on: 0\na:\n  b: 1\nc: 1\nd: 1\n'), 'line 3')
+  t.is(reverted(base, edited, 'on: 0\na:\nb: 1\nc: 1\nd: 1\n'), '')
+})
+
+for (const label of ['name', 'path']) {
+  const route = (name: string, more = {}) => ({ [label]: name, on: true, n: 1, ...more })
+  const [users, orders, off] = [route('users'), route('orders'), route('orders', { on: false })]
+  const base = [users, orders]
+
+  test(`an item with another ${label} replaces an edited item`, t => {
+    for (const changed of [[users, route('billing')], [route('users', { n: 2 })]])
+      t.deepEqual(editedParts(base, [users, off], changed), [{ place: '[1]', result: 'replaced' }])
+    t.is(reverted(base, [users], [users, route('billing')]), '')
+  })
+
+  test(`an edited item keeps its ${label} beside a more similar item`, t => {
+    const changed = [users, route('billing', { on: false }), route('orders', { n: 2, m: 2 })]
+    t.is(reverted(base, [users, off], changed), '[1].on')
+  })
+
+  test(`a rewritten item is found by its ${label} after a move`, t => {
+    const others = Array.from({ length: 20 }, (_, at) => route(`r${at}`))
+    const changed = (on: boolean) => [...others, route('orders', { on, n: 2 })]
+    t.is(reverted([orders, ...others], [off, ...others], changed(true)), '[0].on')
+    t.is(reverted([orders, ...others], [off, ...others], changed(false)), '')
+  })
+
+  test(`a rewrite does not bring back the ${label} of a removed item`, t => {
+    const texts = [base, [users], [users, route('orders', { n: 2 })]].map(one => JSON.stringify(one, null, 2))
+    t.regex(reverted(texts[0], texts[1], texts[2]), /^\[1\]/)
+  })
+
+  test(`a copy of an item's edit does not contain the added ${label} beside it`, t => {
+    const [spare, copy] = [route('spare'), route('orders', { on: false, n: 2 })]
+    t.is(reverted(base, [users, off, spare], [users, copy]), '[2]')
+    t.is(reverted(base, [users, spare, off], [users, spare, copy]), '')
+  })
+}
+
+test('the successor of an item without a name is the most similar one', t => {
+  const rules = (on: boolean, n: number) =>
+    ['eu', 'us'].flatMap(region =>
+      ['a', 'b'].map(app => ({ region, app, on: on || region + app !== 'usa', n })),
+    )
+  t.is(reverted(rules(true, 1), rules(false, 1), rules(true, 2).toReversed()), '[2].on')
+  t.is(reverted(rules(true, 1), rules(false, 1), rules(false, 2).toReversed()), '')
+  t.is(reverted([{ on: true, n: 1 }], [{ on: false, n: 1 }], [{ on: true, n: 2 }]), '[0].on')
+  const rule = (on: boolean, note: string) => [{ id: 7, on, note }]
+  t.is(reverted(rule(true, 'a'), rule(false, 'a'), rule(true, 'b')), '[0].on')
+  t.is(reverted([lines('ab')], [lines('aB')], [lines('abc')]), '[0] line 2')
+})
+
 test('a removed line is found in a text that differs too much for a diff', t => {
   const text = (period: number): string => Array.from({ length: 4_000 }, (_, at) => at % period).join('\n')
   const around = (line: string, period: number): string => [text(period), line, line, text(period)].join('\n')

@@ -9,6 +9,7 @@
 import { parseJsonTree } from './change-parts.ts'
 import { diffSequence, type Edit } from './diff-sequence.ts'
 import { isTree, memberPath } from './member-changes.ts'
+import { successors } from './successors.ts'
 
 /** A line of a text, an item of a list or a member of a map that an edit added, changed or removed. */
 export interface EditedPart {
@@ -20,12 +21,6 @@ export interface EditedPart {
 
 /** Blank lines and plain comments configure nothing. A comment without a space may be a directive, as `#include` is. */
 const INERT_LINE = /^\s*(?:(?:#|;|\/\/)(?:\s|$)|$)/
-
-/** Spacing, a final comma and a final comment. A merge often changes them in lines whose settings it keeps. */
-const LAYOUT = /\s(?:#|\/\/)\s.*|,\s*$|\s/g
-
-/** The successor of a list's rewritten item is the most similar new item within this distance. */
-const SHIFT_MAX = 8
 
 /**
  * Returns the parts in which `edited` differs from `base`. There are none if `changed` has another type than `base`,
@@ -47,13 +42,16 @@ export function editedParts(
     const [was, is, next] = [base, members, changed].map(one =>
       Object.hasOwn(one, name) ? one[name] : undefined,
     )
-    if (textOf(was) === textOf(is)) return []
-    const place = memberPath(path, name).replace(/^\./, '')
-    if (textOf(was) === textOf(next)) return [{ place, result: 'reverted' }]
-    if (textOf(is) === textOf(next)) return [{ place, result: 'copied' }]
-    const inner = editedParts(was, is, next, place)
-    return inner.length > 0 ? inner : [{ place, result: 'replaced' }]
+    return editedMember(was, is, next, memberPath(path, name).replace(/^\./, ''))
   })
+}
+
+function editedMember(was: unknown, is: unknown, next: unknown, place: string): readonly EditedPart[] {
+  if (textOf(was) === textOf(is)) return []
+  if (textOf(was) === textOf(next)) return [{ place, result: 'reverted' }]
+  if (textOf(is) === textOf(next)) return [{ place, result: 'copied' }]
+  const inner = editedParts(was, is, next, place)
+  return inner.length > 0 ? inner : [{ place, result: 'replaced' }]
 }
 
 function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
@@ -67,39 +65,48 @@ function textOf(value: unknown): string {
   return JSON.stringify(value, sorted) ?? ''
 }
 
-/** Uses the most lenient comparison that sees the edit. An edit of only the indentation can matter, as in YAML. */
+/** An edit of a line's indentation can matter, as in YAML. Other layout counts only if it is the whole edit. */
 function editedText(base: string, edited: string, changed: string, path: string): readonly EditedPart[] {
   const [was, is, next] = [base, edited, changed].map(parseJsonTree)
   const members = is === undefined ? [] : editedParts(was, is, next, path)
   if (members.length > 0 || ![base, edited, changed].some(text => text.includes('\n'))) return members
-  const lines = editedLines(base, edited, changed, path, line => line.replace(LAYOUT, ''))
-  return lines.length > 0 ? lines : editedLines(base, edited, changed, path, line => line)
+  const partsBy = (compared: (line: string) => string): readonly EditedPart[] =>
+    editedLines(base, edited, changed, path, compared)
+  const settings = partsBy(settingOf)
+  const places = new Set(settings.map(({ place }) => place))
+  const indented = partsBy(line => line.slice(0, line.search(/\S/)) + settingOf(line))
+  const parts = [...settings, ...indented.filter(({ place }) => !places.has(place))]
+  return parts.length > 0 ? parts : partsBy(line => line)
 }
 
+/** Drops spacing, a final comment and a final comma. A merge often changes them in lines whose settings it keeps. */
+function settingOf(line: string): string {
+  return line.replace(/\s(?:#|\/\/)\s.*|\s/g, '').replace(/,$/, '')
+}
+
+/** Compares which items the lists have and in which order, and then the members of the items that the edit rewrote. */
 function editedList(
   base: readonly unknown[],
   edited: readonly unknown[],
   changed: readonly unknown[],
   path: string,
 ): readonly EditedPart[] {
+  const [inEdited, inChanged] = [successors(base, edited, textOf), successors(base, changed, textOf)]
+  const texts = base.map(textOf)
+  /** A rewritten item keeps the text that it has in `base`. */
+  const identities = (list: readonly unknown[], moves: typeof inEdited): readonly string[] => {
+    const origins = new Map([...moves].map(([from, to]) => [to, texts[from]]))
+    return list.map((item, at) => origins.get(at) ?? textOf(item))
+  }
   const placeOf = (at: number): string => `${path}[${at}]`
-  return editedItems(
-    base.map(textOf),
-    edited.map(textOf),
-    changed.map(textOf),
-    placeOf,
-    (from, at, change) => {
-      const [was, is] = [base[from], edited[at]]
-      const distanceOf = (item: unknown): number =>
-        Math.min(...[was, is].map(one => editedParts(one, item, one).length))
-      const near = Math.min(change.newStart + from - change.oldStart, change.newEnd)
-      const [successor] = changed
-        .slice(Math.max(change.newStart, near - SHIFT_MAX), Math.min(change.newEnd, near + SHIFT_MAX))
-        .map(item => ({ item, distance: distanceOf(item) }))
-        .sort((a, b) => a.distance - b.distance)
-      return editedParts(was, is, successor?.item, placeOf(at))
-    },
-  )
+  const items = editedItems(texts, identities(edited, inEdited), identities(changed, inChanged), placeOf)
+  const members = [...inEdited].flatMap(([from, at]) => {
+    const to = inChanged.get(from)
+    if (at === undefined && to === undefined) return []
+    const next = inChanged.has(from) ? changed[to ?? -1] : base[from]
+    return editedMember(base[from], edited[at ?? -1], next, placeOf(at ?? from))
+  })
+  return [...items, ...members]
 }
 
 function editedLines(
@@ -117,13 +124,11 @@ function editedLines(
   return editedItems(linesOf(base), linesOf(edited), linesOf(changed), placeOf)
 }
 
-/** `partsOf` compares inside an item that both sides rewrote. It gets the item's indexes in `base` and `edited`. */
 function editedItems(
   base: readonly string[],
   edited: readonly string[],
   changed: readonly string[],
   placeOf: (index: number) => string,
-  partsOf?: (from: number, at: number, change: Edit) => readonly EditedPart[],
 ): readonly EditedPart[] {
   const [inBase, inEdited, inChanged] = [new Set(base), new Set(edited), new Set(changed)]
   const changes = diffSequence(base, changed)
@@ -138,7 +143,7 @@ function editedItems(
       .slice(newStart, newEnd)
       .map((item, at) => isDropped[newStart + at] === 1 && (inBase.has(item) || !inChanged.has(item)))
     const isCopied = isMissing.length > 0 && !isMissing.includes(true)
-    const removed = base.slice(oldStart, oldEnd).flatMap((item, at): readonly EditedPart[] => {
+    const removed = base.slice(oldStart, oldEnd).map((item, at): EditedPart => {
       // A diff shows a moved item as rewritten, and so every item of a range that exceeds its limits.
       const isMoved = !isCopied && !inEdited.has(item) && inChanged.has(item)
       // Two diffs may place the removal of a block differently, if it begins or ends like its neighbor.
@@ -147,17 +152,13 @@ function editedItems(
         by => base[oldStart + at + by] === item && isRewritten[oldStart + at + by] === 1,
       )
       const isSame = newStart === newEnd ? isDeleted[oldStart + at] === 1 : isCopied
-      const index = newStart + Math.min(at, Math.max(0, isMissing.length - 1))
-      const result = isMoved || !isGone ? 'reverted' : isSame ? 'copied' : 'replaced'
-      const change =
-        partsOf && result === 'replaced' && at < isMissing.length
-          ? changes.find(one => one.oldEnd > oldStart + at)
-          : undefined
-      const inner = (change && partsOf?.(oldStart + at, index, change)) ?? []
-      return inner.length > 0 ? inner : [{ place: placeOf(index), result }]
+      return {
+        place: placeOf(newStart + Math.min(at, Math.max(0, isMissing.length - 1))),
+        result: isMoved || !isGone ? 'reverted' : isSame ? 'copied' : 'replaced',
+      }
     })
     // The removed items answer for their replacements, unless the change copies only some of a longer replacement.
-    if (oldEnd - oldStart >= isMissing.length || (oldEnd > oldStart && !isMissing.includes(false)))
+    if (removed.length >= isMissing.length || (removed.length > 0 && !isMissing.includes(false)))
       return removed
     const added = isMissing.map((isLost, at): EditedPart => ({
       place: placeOf(newStart + at),

@@ -17,7 +17,7 @@ type Members = Readonly<Record<string, unknown>>
 /** Lists of scalars up to this text length are shown whole: `["eu","us"] → ["eu"]` is clearer than indexes. */
 const LIST_LENGTH_MAX = 60
 /** Fields that identify list items when items were added or removed. */
-const IDENTITY_FIELDS = ['name', 'id', 'key'] as const
+export const IDENTITY_FIELDS = ['name', 'id', 'key'] as const
 
 /** Returns the differences between two values, each at the deepest possible path. */
 export function memberChanges(path: string, before: unknown, after: unknown): readonly MemberChange[] {

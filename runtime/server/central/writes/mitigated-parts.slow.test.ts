@@ -116,6 +116,27 @@ test('a kill switch in a map stays', async t => {
   t.like(await running(), { checkout: false, limit: 2 })
 })
 
+test('a kill switch in a list stays, until Git removes its item', async t => {
+  const route = (name: string, enabled: boolean, limit = 1) => [{ name, enabled, limit }]
+  const { merge, commit, edit, running } = await start(t, route('orders', true))
+  await edit(route('orders', false))
+  await t.throwsAsync(merge(route('orders', true, 2)), { message: /urgent change .* at \[0\]\.enabled$/ })
+  const { warnings = [] } = await commit(route('billing', true))
+  t.like(await running(), route('billing', true))
+  t.is(warnings.length, 1)
+})
+
+test('a new indentation of a rolled-back line needs the redelivery that the error names', async t => {
+  const { pipeline, merge, commit, running } = await start(t, 'pool:\n  min: 1\n')
+  const { id } = await commit('pool:\n  min: 1\nmax: 9\n')
+  await pipeline.writes.rollback('dev', undefined, ADMIN)
+  await pipeline.accept('dev')
+  const text = 'pool:\n  min: 1\n  max: 9\n'
+  t.regex(Object(await t.throwsAsync(merge(text))).help, new RegExp(`--redeliver ${id}`))
+  await commit(text, { redeliver: id })
+  t.is(await running(), text)
+})
+
 test('only a publisher learns whether a guess has the lines of a sealed text', async t => {
   const { pipeline, merge, commit, edit } = await start(t)
   await edit(ini('off', 1), { seal: ['app'] })
