@@ -67,6 +67,18 @@ test('revoking a key invalidates its tokens, even if a new key reuses the name',
   await refused(id, /key\/ana was revoked/)
 })
 
+test("a revocation that keeps the tokens passes the valid ones to the caller's key", async t => {
+  const { core, key, token, redeem, refused } = await cluster(t)
+  const ended = await token(await key('ana'))
+  await core.submit(ROOT, 'revoke-key', { name: 'ana' })
+  const kept = await token(await key('ana'))
+  await core.submit(await key('ops', { isOperator: true }), 'revoke-key', { name: 'ana', keepsTokens: true })
+  await t.notThrowsAsync(redeem(kept))
+  await refused(ended, /key\/ana was revoked/)
+  await core.submit(ROOT, 'revoke-key', { name: 'ops' })
+  await refused(kept, /key\/ops was revoked/)
+})
+
 test("a token becomes invalid when its creator's key expires, or the creator is locked out or demoted", async t => {
   const { core, apply, key, token, refused } = await cluster(t)
   const expiring = await token(await key('ana', { expiresAtMs: core.clock.wallMs() + 1_000 }))
