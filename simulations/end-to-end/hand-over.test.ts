@@ -1,11 +1,20 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
+import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import type { CentralView, HandOverView } from '../../runtime/core/contract/fleet-views.ts'
 import type { AuditView } from '../../runtime/core/contract/views.ts'
+import { natsAddressOf } from '../../runtime/journal/jetstream/nats-address.ts'
+import { REGISTRY } from '../../runtime/modules.ts'
+import { newClusterKey } from '../../runtime/server/central/keys/cluster-keys.ts'
+import { startSharedCentral } from '../../runtime/server/central/start-shared-central.ts'
+import { ControlClient } from '../crash/control-client.ts'
+import { WORLD } from '../kit/central.test.kit.ts'
 import { startNats } from '../kit/nats-servers.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { tempDir } from '../kit/temp-dir.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
 import { type Central, CentralsCluster } from './centrals-cluster.ts'
 
@@ -82,5 +91,39 @@ testWithNats('a new cluster on NATS has strict access, also under its next leade
     )
     t.is(written.status, 403, name)
     if (name === 'before') t.is((await control.send('POST', ROUTE, {})).status, 200)
+  }
+})
+
+testWithNats('a rolling upgrade on NATS exempts only the existing keys', async (t, program) => {
+  const log = natsAddressOf((await startNats(t, program, 1)).url, { name: undefined })
+  const clusterKeyFile = join(tempDir(t), 'cluster.key')
+  writeFileSync(clusterKeyFile, newClusterKey(WORLD.random), { mode: 0o600 })
+  const start = async (more: { readonly closesAccess?: false } = {}) => {
+    const own = { dataDir: tempDir(t), http: '127.0.0.1:0', link: '127.0.0.1:0', ...more }
+    const running = await startSharedCentral({ ...WORLD, registry: REGISTRY, log, clusterKeyFile, ...own })
+    t.teardown(() => running.close())
+    return { running, control: new ControlClient(running.httpUrl, running.adminKeyFile) }
+  }
+  let central = await start({ closesAccess: false })
+  const newKey = async (name: string) => ({
+    'X-API-Key': (await central.control.send<{ key: string }>('POST', '/api/v1/keys', { name })).body.key,
+  })
+  t.is((await central.control.put('web/colour', 'red'))?.state, 'succeeded')
+  const existing = await newKey('existing')
+  for (const name of ['upgrade', 'failover']) {
+    const next = await start()
+    await central.running.close()
+    central = next
+    const { control } = central
+    await pollUntil('the new central leads', async () => {
+      const { items } = await control.get<{ items: readonly CentralView[] }>('/api/v1/centrals')
+      return items.some(({ role, url }) => role === 'leading' && url === control.url)
+    })
+    const later = await newKey(name)
+    const write = (key: typeof later) =>
+      control.send('PUT', '/api/v1/config/web/colour', { value: name }, key)
+    t.is((await write(existing)).status, 202, name)
+    t.is((await write(later)).status, 403, name)
+    t.is((await control.send('POST', '/api/v1/keys', { name: 'script' }, existing)).status, 403, name)
   }
 })

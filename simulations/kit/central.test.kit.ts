@@ -32,7 +32,7 @@ export type ApiCall = (
   headers?: Readonly<Record<string, string>>,
 ) => Promise<TestResponse>
 
-const WORLD = {
+export const WORLD = {
   gossip: '127.0.0.1:0',
   version: '1.0.0-test',
   clock: nodeClock,
