@@ -11,7 +11,7 @@ import { firstVerdictsWaitMs } from './first-verdicts.ts'
 import { deadlineInput } from './deadline-input.ts'
 import { DeadlineTimer, type DueDeadline, JournalClock } from './deadline-timer.ts'
 import { FACTS_PER_RECORD_MAX, FoldAhead, type PendingRecord, type WaitingInput } from './fold-ahead.ts'
-import { systemInput } from './input-of.ts'
+import { repeatedClaimInput } from './input-of.ts'
 import { LEASE_MS } from './lease.ts'
 import type { LeaderOptions, RecordedInput, RunningLeader } from './leader.ts'
 import { Evaluations, KeyedMutex } from './evaluations.ts'
@@ -144,7 +144,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
       timeline: newTimeline(Math.max(timeline, above.timeline), this.#options),
       epoch: Math.max(epoch, above.epoch) + 1,
     }
-    await this.submit(() => ({ input: systemInput('claim', { ...this.#order }) }))
+    await this.submit(({ view }) => ({ input: repeatedClaimInput(view, this.#order) }))
   }
 
   depose(cause: unknown): void {

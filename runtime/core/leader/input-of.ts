@@ -1,7 +1,9 @@
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { traceIdOf } from '../../../actors/domain/trace-id.ts'
+import { accessOf } from '../governance/access.ts'
 import type { Input } from '../kernel/input.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
 import type { Caller } from '../contract/caller.ts'
 import type { DeclareBody } from './commands/declare-body.ts'
 import type { Idempotency } from './commands/idempotency.ts'
@@ -40,6 +42,12 @@ export function idempotencyOf({ principal, idempotencyKey, requestDigest }: Call
 /** Builds the input of a command that central itself submits. */
 export function systemInput<Name extends CommandName>(route: Name, body: NoInfer<CommandBody<Name>>): Input {
   return inputOf({ principal: 'system', scopes: ['system'] }, route, body)
+}
+
+/** Builds a further claim of the current leader. It repeats the access mode, because the fold resets an omitted one. */
+export function repeatedClaimInput(view: StateView, body: CommandBody<'claim'>): Input {
+  const access = accessOf(view)
+  return systemInput('claim', { ...body, ...(access && { access }) })
 }
 
 /** Builds the `declare` input of a request. It changes only what `declared` lists. */

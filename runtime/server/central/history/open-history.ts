@@ -2,7 +2,7 @@ import type { AlertContent } from '../../../../actors/alert/statechart.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Condition } from '../../../monitoring/health/watch-conditions.ts'
 import type { Control } from '../../../core/contract/control.ts'
-import { systemInput } from '../../../core/leader/input-of.ts'
+import { repeatedClaimInput, systemInput } from '../../../core/leader/input-of.ts'
 import type { Kernel } from '../../../core/kernel/kernel.ts'
 import type { Closers, ComposeOptions } from '../compose-options.ts'
 import { followerControl } from '../follower-control.ts'
@@ -79,7 +79,7 @@ async function enterRecoveryMode(leader: Leadership['leader'], alert: AlertConte
     // A central in recovery mode sends no notifications. The other central notifies the webhooks.
     await Promise.all([
       record(systemInput('alert', { change: 'raise', ...alert, targets: [] })),
-      record(systemInput('claim', { role: 'outrun' })),
+      record(repeatedClaimInput(leader.view, { role: 'outrun' })),
     ])
     leader.depose(new KonorError('KONOR_ENGINE_LOOKING', recoveryModeMessage(leader.view) ?? ''))
   } catch (cause) {
