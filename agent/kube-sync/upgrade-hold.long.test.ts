@@ -13,6 +13,7 @@ import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { bindNamespace, CONTROLLERS, deployment, installPolicy } from './bound-cluster.test.kit.ts'
+import { startCacheBarrier } from './cache-barrier.test.kit.ts'
 
 const missing = missingForKubernetes()
 const withKubernetes = missing === undefined ? test : testWithout(missing)
@@ -68,11 +69,13 @@ async function released(
   })
   const { call, list, cluster } = bound
   bound.statuses.set('bad', CRASHING)
+  const env = { ...process.env, HELM_KUBEAPISERVER: await startCacheBarrier(t, kube) }
   const tool = (name: string, ...args: string[]) =>
     new Promise<string>(resolve =>
       execFile(
         name,
         [`--kubeconfig=${kube.kubeconfig}`, `--namespace=${namespace}`, ...args],
+        { env },
         (error, _, stderr) => resolve(error ? stderr : 'succeeded'),
       ),
     )
