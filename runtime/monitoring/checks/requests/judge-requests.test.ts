@@ -197,6 +197,17 @@ test('a restarted agent gets a minute to show its pace', t => {
   t.deepEqual([after(5), after(60)], ['inconclusive', 'unknown'])
 })
 
+test('a restarted agent that has counted nothing ends no suspicion', t => {
+  const alone = { ...strict, controls: [], awaitedGroup: 'staging' }
+  const after = (before: NodeAnswer, now: NodeAnswer[] = [{ candidateMs: 60_000, processes: [] }]) =>
+    judge(now, { ...alone, memory: judge(before, alone).memory }).verdict
+  t.deepEqual(
+    [ejected(10), refusing(50), changed(slots(30, 0))].map(one => after(one)),
+    ['unknown', 'unknown', 'passed'],
+  )
+  t.is(after(refusing(50), []), 'unknown')
+})
+
 test('a wave that keeps its traffic is not described as having lost it', t => {
   t.regex(judge(changed(slots(20, 5))).findings.join(), /^web failed 10% of 200 .* before$/)
 })

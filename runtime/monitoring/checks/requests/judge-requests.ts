@@ -142,7 +142,10 @@ function judgePool(
     awaitedGroup: evidence.awaitedGroup,
     hasPassed: pool === 'earlier' || isWaiting === true,
   }
-  const names = new Set(changed.flatMap(({ processes }) => processes.map(({ process }) => process)))
+  // A restarted agent omits a process until its first request, which is no evidence of a recovery.
+  const unrecovered = (memory?.[pool] ?? []).filter(one => (one.heldPace ?? one.lostPace) !== undefined)
+  const reported = changed.flatMap(({ processes }) => processes)
+  const names = new Set([...reported, ...unrecovered].map(({ process }) => process))
   return [...names].sort().map(name => {
     const process = evidenceOf(name, changed, unchanged, others)
     const found = judgeProcess(

@@ -70,7 +70,9 @@ export function evidenceOf(
     isBursty: changed.every(({ processes }) =>
       processes.every(one => one.process !== name || one.isBursty || sumOfRequests(one.baseline).total === 0),
     ),
-    slotCount: Math.floor(Math.max(...changed.map(({ candidateMs }) => candidateMs ?? 0)) / REQUEST_SLOT_MS),
+    slotCount: Math.floor(
+      Math.max(0, ...changed.map(({ candidateMs }) => candidateMs ?? 0)) / REQUEST_SLOT_MS,
+    ),
   }
 }
 

@@ -44,7 +44,7 @@ export function holdOf(
   const mayEnd = wasHeld && hasServed && 2 * refused <= total
   const finding = (cause: string): Finding => ({
     verdict: 'unknown',
-    text: `${cause}. A later group waits for the change, so it does not commit while that lasts. If the refusals are intended, run konor rollout abort ${group}, and then konor rollout retry ${group} --ignore-requests`,
+    text: `${cause}. A later group waits for the change, so it does not commit while that lasts. If the refusals are intended, run konor rollout abort ${group}, and then konor rollout retry ${group} --ignore-requests. Repeat that retry for each later group`,
   })
   if (isRefusing) return { memory, refusing: finding(refusals.text) }
   if (!isHeld || mayEnd) return { memory, mayEnd }
