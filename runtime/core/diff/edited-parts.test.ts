@@ -145,6 +145,72 @@ test('the successor of an item without a name is the most similar one', t => {
   t.is(reverted([lines('ab')], [lines('aB')], [lines('abc')]), '[0] line 2')
 })
 
+/** Each function prints a block with these lines. */
+const FORMATS: Record<string, (name: string, body: readonly string[]) => string> = {
+  nginx: (name, body) => `location /${name} {\n${body.map(line => `  ${line};\n`).join('')}}\n`,
+  'unindented nginx': (name, body) => `location /${name} {\n${body.map(line => `${line};\n`).join('')}}\n`,
+  'a YAML map': (name, body) => `${name}:\n${body.map(line => `  ${line}\n`).join('')}`,
+  'YAML items': (name, body) => `- name: ${name}\n${body.map(line => `  ${line}\n`).join('')}`,
+  'YAML lists': (name, body) => `${name}:\n${body.map(line => `- ${line}\n`).join('')}`,
+  INI: (name, body) => `[${name}]\n${body.map(line => `${line}\n`).join('')}`,
+}
+
+for (const [format, block] of Object.entries(FORMATS)) {
+  /** `pay=a,b` is a block with two lines. */
+  const text = (blocks: string): string =>
+    blocks
+      .split(' ')
+      .map(one => one.split(/[=,]/))
+      .map(([name = '', ...body]) => block(name, body))
+      .join('')
+  const isReverted = (...versions: readonly [string, string, string]): boolean =>
+    reverted(text(versions[0]), text(versions[1]), text(versions[2])) !== ''
+
+  test(`an added line counts only in its own block of ${format}`, t => {
+    t.true(isReverted('pay=x', 'pay=x,off', 'pay=x beta=x,off'))
+    t.true(isReverted('old=x pay=x', 'old=x pay=x,off', 'old=x,off pay=x'))
+    t.true(isReverted('old=off,x pay=x', 'old=off,x pay=off,x', 'pay=x old=off,x'))
+    t.false(isReverted('old=off,x pay=x', 'old=off,x pay=off,x', 'pay=off,x old=off,x'))
+  })
+
+  test(`another block of ${format} may have a replaced line`, t => {
+    for (const changed of ['a=on pay=off beta=on', 'pay=off a=on'])
+      t.false(isReverted('a=on pay=on', 'a=on pay=off', changed), changed)
+  })
+
+  test(`a renamed block of ${format} still needs the edit`, t => {
+    t.true(isReverted('pay=on', 'pay=off', 'payments=on'))
+    t.true(isReverted('pay=on', 'pay=off', 'beta=off payments=on'))
+    t.true(isReverted('a=x pay=on', 'a=x', 'a=x payments=on'))
+    t.false(isReverted('pay=on', 'pay=off', 'payments=off'))
+    t.false(isReverted('pay=x', 'pay=x,off', 'payments=x,off'))
+  })
+}
+
+test('a new inner block neither copies an added line nor hides a replaced one', t => {
+  t.is(reverted('a:\n  n: 1\n', 'a:\n  n: 1\n  off: 1\n', 'a:\n  n: 1\n  b:\n    off: 1\n'), 'line 3')
+  t.is(reverted('a:\n  on: 1\n', 'a:\n  on: 0\n', 'a:\n  b:\n    on: 1\n'), 'line 2')
+})
+
+test('other quotes do not replace a setting, but an edit of the quotes stays', t => {
+  t.is(reverted('on: "1"\n', 'on: "0"\n', "on: '1'\n"), 'line 1')
+  t.is(reverted('on: "1"\n', 'on: "0"\n', "on: '0'\n"), '')
+  t.is(reverted('on=1\na="$b"\n', "on=0\na='$b'\n", 'on=0\na="$b"\n'), 'line 2')
+})
+
+test('a new item with common strings is not the successor of an edited item', t => {
+  const route = (path: string, on = true, backend = 'app') => ({ path, backend, on })
+  const [a, pay, off, added] = [route('/a'), route('/pay'), route('/pay', false), route('/new')]
+  t.is(reverted([a, pay], [a, off], [added, a, off]), '')
+  t.is(reverted([a, pay], [a, off], [added, route('/pay', false, 'next'), a]), '')
+  t.is(reverted([a, pay], [a, off], [off, a, pay]), '[1]')
+  const state = (path: string, is: string) => ({ path, is })
+  t.is(
+    reverted([state('/pay', 'on')], [state('/pay', 'off')], [state('/new', 'on'), state('/pay', 'off')]),
+    '',
+  )
+})
+
 test('a removed line is found in a text that differs too much for a diff', t => {
   const text = (period: number): string => Array.from({ length: 4_000 }, (_, at) => at % period).join('\n')
   const around = (line: string, period: number): string => [text(period), line, line, text(period)].join('\n')

@@ -126,6 +126,17 @@ test('a kill switch in a list stays, until Git removes its item', async t => {
   t.is(warnings.length, 1)
 })
 
+test('a refused list that has the mitigation follows a merge of the mitigated value', async t => {
+  const routes = (...paths: string[]) => paths.map(path => ({ path, backend: 'app' }))
+  const { merge, commit, edit, running } = await start(t, routes('/a', '/pay'))
+  await edit(routes('/a'))
+  const { help } = Object(await t.throwsAsync(merge(routes('/a', '/new'))))
+  t.regex(help, /merge exactly that value first.*`konor config set \/dev app=<JSON in single quotes>`/)
+  await commit(routes('/a'))
+  await commit(routes('/a', '/new'))
+  t.like(await running(), routes('/a', '/new'))
+})
+
 test('a new indentation of a rolled-back line needs the redelivery that the error names', async t => {
   const { pipeline, merge, commit, running } = await start(t, 'pool:\n  min: 1\n')
   const { id } = await commit('pool:\n  min: 1\nmax: 9\n')

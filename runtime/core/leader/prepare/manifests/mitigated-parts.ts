@@ -154,7 +154,8 @@ function refusal(
   reason: string,
   isText: boolean,
 ): KonorError {
-  const entry = shellWord(`${key}=${isText ? '@FILE' : 'JSON'}`)
+  // A shell refuses the second placeholder. `konor config set` would store a plain word as text.
+  const entry = isText ? shellWord(`${key}=@FILE`) : `${shellWord(key)}=<JSON in single quotes>`
   const edit =
     approvalsIn(namespacesOf(view, path)) > 0
       ? `konor request create ${path} ${entry} --submit`
@@ -162,7 +163,7 @@ function refusal(
   const [fix, end] =
     state === 'edited' || job === undefined
       ? [
-          `Copy that change into the files. \`konor config get ${path} ${shellWord(key)}\` prints the edited value`,
+          `Copy that change into the files. \`konor config get ${path} ${shellWord(key)}\` prints the edited value. If the files already have the change, merge exactly that value first`,
           edit,
         ]
       : ['Remove the whole stopped change from the files', redeliverCommand(view, job)]
