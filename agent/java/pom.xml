@@ -5,7 +5,7 @@
 
   <groupId>io.konorkestra</groupId>
   <artifactId>konorkestra-parent</artifactId>
-  <version>0.9.0</version>
+  <version>0.10.0</version>
   <packaging>pom</packaging>
   <name>Konorkestra for Java</name>
   <licenses>

@@ -33,7 +33,7 @@ services:
       context: ../..
       dockerfile_inline: |
         FROM node:26-slim
-        COPY konorkestra-0.9.0.tgz /konorkestra.tgz
+        COPY konorkestra-0.10.0.tgz /konorkestra.tgz
         RUN npm install --global /konorkestra.tgz
     command: [sh, -c, 'test -e /key/cluster.key || konor cluster-key /key/cluster.key']
     volumes: ['key:/key']

@@ -1,5 +1,5 @@
 # An image with `konor`. Use it for central, for agents, or as a base image for `konor run`. Build it in a clone:
-#   npm pack && docker build --tag konorkestra:0.9.0 --file docs/install/Dockerfile .
+#   npm pack && docker build --tag konorkestra:0.10.0 --file docs/install/Dockerfile .
 FROM node:26-slim
 
 # Git sources need Git, SSH, and the public CAs for HTTPS.
@@ -7,7 +7,7 @@ RUN apt-get update && apt-get install --yes --no-install-recommends ca-certifica
  && rm -rf /var/lib/apt/lists/*
 
 # Use the full file name, because the build context may also contain packages of older versions.
-ARG PACKAGE=konorkestra-0.9.0.tgz
+ARG PACKAGE=konorkestra-0.10.0.tgz
 COPY ${PACKAGE} /opt/konorkestra.tgz
 RUN npm install --global --no-audit --no-fund /opt/konorkestra.tgz \
  && npm cache clean --force && rm /opt/konorkestra.tgz \

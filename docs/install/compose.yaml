@@ -2,7 +2,7 @@
 # For the steps, see "Containers" in docs/guides/operate/install.md.
 services:
   central:
-    image: konorkestra:0.9.0
+    image: konorkestra:0.10.0
     command:
       - up
       - --http=0.0.0.0:7600
@@ -25,13 +25,13 @@ services:
     stop_grace_period: 60s
 
   agent:
-    image: konorkestra:0.9.0
+    image: konorkestra:0.10.0
     command: [agent, --name=node-1, --token-file=/join/token]
     volumes: ['agent:/data', 'socket:/run/konor', './join:/join:ro']
     restart: unless-stopped
 
   shop:
-    image: konorkestra:0.9.0
+    image: konorkestra:0.10.0
     command:
       [run, --group=shop, --, node, -e, 'console.log(process.env.GREETING); setInterval(() => {}, 1000)']
     volumes: ['socket:/run/konor']

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.konorkestra</groupId>
     <artifactId>konorkestra-parent</artifactId>
-    <version>0.9.0</version>
+    <version>0.10.0</version>
   </parent>
   <artifactId>konorkestra</artifactId>
   <name>Konorkestra</name>

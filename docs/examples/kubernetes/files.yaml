@@ -21,7 +21,7 @@ spec:
       initContainers:
         # A native sidecar: it starts before the application and stops after it.
         - name: konor-agent
-          image: konorkestra-agent:0.9.0
+          image: konorkestra-agent:0.10.0
           restartPolicy: Always
           args:
             - agent
@@ -50,7 +50,7 @@ spec:
             - { name: tmp, mountPath: /tmp }
         # Writes the file before the application starts.
         - name: konor-first-files
-          image: konorkestra-agent:0.9.0
+          image: konorkestra-agent:0.10.0
           args: [run, --group=shop, --file=/config/shop.json, --once]
           securityContext: *restricted
           volumeMounts: &files
@@ -58,7 +58,7 @@ spec:
             - { name: konor-socket, mountPath: /run/konor }
             - { name: tmp, mountPath: /tmp }
         - name: konor-files
-          image: konorkestra-agent:0.9.0
+          image: konorkestra-agent:0.10.0
           restartPolicy: Always
           args: [run, --group=shop, --file=/config/shop.json]
           # An autoscaler on CPU utilization needs a request in every container.

@@ -21,7 +21,7 @@ spec:
       initContainers:
         # A native sidecar: it starts before the application and stops after it.
         - name: konor-agent
-          image: konorkestra-agent:0.9.0
+          image: konorkestra-agent:0.10.0
           restartPolicy: Always
           args:
             - agent
@@ -50,7 +50,7 @@ spec:
             - { name: tmp, mountPath: /tmp }
         # Copies konor and its libraries to a shared volume, so that it runs in any image.
         - name: konor-copy
-          image: konorkestra-agent:0.9.0
+          image: konorkestra-agent:0.10.0
           args: [agent, copy, /konor/konor]
           securityContext: *restricted
           volumeMounts:

@@ -21,7 +21,7 @@ spec:
       initContainers:
         # A native sidecar: it starts before the application and stops after it.
         - name: konor-agent
-          image: konorkestra-agent:0.9.0
+          image: konorkestra-agent:0.10.0
           restartPolicy: Always
           args:
             - agent
