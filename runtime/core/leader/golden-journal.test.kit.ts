@@ -13,7 +13,7 @@ import { decodeOutputs } from '../kernel/record-codec.ts'
 import { encodeState } from '../kernel/state-codec.ts'
 
 /** The fold versions that releases wrote. */
-export const RELEASED_VERSIONS: readonly number[] = [2, 5, 11, 15, 19, 25, 27, 30, 33, 35]
+export const RELEASED_VERSIONS: readonly number[] = [2, 5, 11, 15, 19, 25, 27, 30, 33, 35, 36]
 
 type Line = Omit<FoldableRecord, 'payload' | 'outputs'> & Record<'payload' | 'outputs', string>
 
