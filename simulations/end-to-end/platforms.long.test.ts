@@ -94,6 +94,8 @@ async function rollsOutAndBack(t: ExecutionContext, central: Konor, node: Konor,
   await service.waitForOutput(/limit=200/, WAIT)
   t.like(await konor(['config', 'set', '/app', 'limit=0', '--wait']), { code: 8 })
   await service.waitForOutput(/limit=200.*limit=200/s, WAIT)
+  // A root without /bin/sh has nothing that ends the program after a kill of `konor run`.
+  await service.stop()
   return { agent }
 }
 

@@ -81,6 +81,8 @@ export class ChildProgram {
       // Kill again, in case the program was spawning a child during the first kill.
       killGroup(this.pid)
       forget()
+      // A process that left the group may hold the streams, which would keep the test's process alive.
+      for (const stream of this.#child.stdio) stream?.destroy()
     })
   }
 

@@ -104,3 +104,18 @@ test('a program that logs to a file still shows its log', async t => {
   t.is(child.stderr, 'is a file: true\n')
   t.regex(child.describe(), /--- stderr\nis a file: true/)
 })
+
+test('the teardown closes the streams that a process outside the group still holds', async t => {
+  // The process ends at its first write to a closed pipe, or after a minute.
+  const holder = `const server = require('node:net').createServer().listen(0, '127.0.0.1', () =>
+    setInterval(() => process.stdout.write('port ' + server.address().port + '\\n'), 20))
+    setTimeout(process.exit, 60_000)`
+  const starter = `require('node:child_process')
+    .spawn(process.execPath, ['-e', process.argv[1]], { detached: true, stdio: 'inherit' })`
+  const context = manualTeardown()
+  const child = new ChildProgram(context, node, ['-e', starter, holder])
+  const port = Number((await child.waitForOutput(/port (\d+)\n/))[1])
+  t.true(await isListening(port))
+  await context.run()
+  await pollUntil('the process has lost its reader', async () => !(await isListening(port)))
+})
