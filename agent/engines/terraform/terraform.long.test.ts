@@ -159,9 +159,11 @@ output "url" { value = "x:\${var.login.password}" }`
       async t => {
         const { plan, apply, site } = start(t)
         const code = `${DB}output "host" { value = "db.example" }\n`
+        // OpenTofu derives the key in each command, and accepts no fewer iterations.
+        const iterations = 200_000
         const encrypted = (fallback: string) => `${code}variable "phrase" {}
 terraform {\n encryption {
-  key_provider "pbkdf2" "k" { passphrase = var.phrase }
+  key_provider "pbkdf2" "k" {\n passphrase = var.phrase\n iterations = ${iterations}\n }
   method "aes_gcm" "new" { keys = key_provider.pbkdf2.k }
   method "unencrypted" "old" {}
   plan { method = method.aes_gcm.new }
