@@ -55,6 +55,7 @@ export default function everyday({ projectDir }) {
     environmentVariables: { NODE_EXTRA_CA_CERTS: '' },
     nodeArguments: SHORT_LIVED,
     require: [
+      './.ci/cache-code.mjs',
       './.ci/no-source-maps.mjs',
       './.ci/isolate-settings.mjs',
       ...(tier === 'quick' ? ['./.ci/isolate-home.mjs'] : []),
