@@ -31,9 +31,6 @@ const TESTS = [
   ],
   ['argocd', 'simulations/end-to-end/argocd'],
   ['git', 'simulations/end-to-end/git-outage'],
-  ['doctor', 'simulations/doctor/doctor'],
-  ['company', 'simulations/company/growth'],
-  ['company', 'simulations/company/company', 'seed 1:*', 'seed 5:*', 'seed 16:*', 'seed 18:*'],
   ['kube-sync', 'agent/kube-sync/kube-sync'],
   ['kube-sync', 'agent/kube-sync/canary', 'a full quota*'],
   [
@@ -117,12 +114,21 @@ const TESTS = [
   ['secrets', 'runtime/cli/services/vault-services'],
 ]
 
-export const PROGRAM_RUNS = TESTS.map(([feature, file, ...titles]) => ({
-  name: `end-to-end/${feature}: ${file}`,
-  command: avaCommand(`${file}.long.test.js`, ['--timeout=10m', ...titles.map(one => `--match=${one}`)]),
-}))
+/** These use only virtual time, so a low priority cannot fail them. The format is that of `TESTS`. */
+const SIMULATIONS = [
+  ['company', 'simulations/company/growth'],
+  ['doctor', 'simulations/doctor/doctor'],
+  ['company', 'simulations/company/company', 'seed 1:*', 'seed 5:*', 'seed 16:*', 'seed 18:*'],
+  ['simulator', 'simulations/run/simulate-sweep'],
+]
 
-export const SIMULATOR_RUN = {
-  name: 'end-to-end/simulator',
-  command: computingCommand('simulations/run/simulate-sweep.long.test.js', 5),
+export const PROGRAM_RUNS = runsOf(TESTS, file => avaCommand(file, ['--timeout=10m']))
+
+export const SIMULATION_RUNS = runsOf(SIMULATIONS, computingCommand)
+
+function runsOf(tests, commandOf) {
+  return tests.map(([feature, file, ...titles]) => ({
+    name: `end-to-end/${feature}: ${file}`,
+    command: [...commandOf(`${file}.long.test.js`), ...titles.map(one => `--match=${one}`)],
+  }))
 }

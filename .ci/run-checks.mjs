@@ -1,7 +1,7 @@
 // The runs of `.ci/run`, in their order. A failed run does not stop later ones. The arguments are those of `.ci/run`.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { PROGRAM_RUNS, SIMULATOR_RUN } from './end-to-end-runs.mjs'
+import { PROGRAM_RUNS, SIMULATION_RUNS } from './end-to-end-runs.mjs'
 import { PROGRAMS_AT_ONCE, runQueue } from './run-queue.mjs'
 import { openRunRecord } from './run-record.mjs'
 
@@ -96,14 +96,12 @@ const STAGES = [
   [queue(2, [...slowParts, MACOS_RUN])],
   [
     queue(PROGRAMS_AT_ONCE, PROGRAM_RUNS),
-    // These never wait, so they use the CPU time that the tests of programs leave.
-    queue(
-      2,
-      [SIMULATOR_RUN, { name: 'lint/languages', command: ['bash', '.ci/lint-languages'] }],
-      LIMIT_MINUTES.long,
-    ),
+    queue(1, [{ name: 'lint/languages', command: ['bash', '.ci/lint-languages'] }], LIMIT_MINUTES.long),
   ],
 ]
+
+/** These run beside all stages, on the CPU time that downloads, waiting tests and the end of a stage leave. */
+const startSimulations = queue(1, SIMULATION_RUNS, LIMIT_MINUTES.long)
 
 // The installation follows the selection, so that a failed build leaves no earlier result. `npm install` also builds.
 const installations = [
@@ -120,7 +118,9 @@ if (!isInstalled) {
   process.exit(1)
 }
 
+const simulations = startSimulations()
 for (const stage of STAGES) await Promise.all(stage.map(start => start()))
+await simulations
 
 const { text, hasPassed } = record.summary()
 console.log(text)

@@ -67,10 +67,9 @@ const COMPUTING_FLAGS = [
  * Returns the command for a file that only computes, at a lower priority.
  *
  * @param {string} file
- * @param {number} niceness
  */
-export function computingCommand(file, niceness) {
-  return ['nice', '-n', String(niceness), ...avaCommand(file, COMPUTING_FLAGS)]
+export function computingCommand(file) {
+  return ['nice', '-n', '10', ...avaCommand(file, COMPUTING_FLAGS)]
 }
 
 async function execute({ name, command: [program, ...args] }) {

@@ -34,10 +34,7 @@ const waiting = long.filter(file => WAITING.test(file))
 const programs = long.filter(file => !computing.includes(file) && !waiting.includes(file))
 
 const alone = file => ({ name: file, command: avaCommand(file, ['--timeout=20m']) })
-const inBackground = file => ({
-  name: file,
-  command: computingCommand(file, 10),
-})
+const inBackground = file => ({ name: file, command: computingCommand(file) })
 const onJetStream = file => ({
   name: `jetstream: ${file}`,
   command: [...wrappersOf(file), 'node', '.ci/on-jetstream.mjs', `build/${file}`],
