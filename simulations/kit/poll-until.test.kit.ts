@@ -26,7 +26,9 @@ export async function pollUntil<T>(
   const timeoutMs = options.timeoutMs ?? POLL_TIMEOUT_MS
   const deadlineMs = performance.now() + timeoutMs
   let failure: unknown
-  do {
+  for (;;) {
+    // Only a check that starts after the deadline ends the wait, because another test may have blocked this process.
+    const isLast = performance.now() >= deadlineMs
     try {
       const outcome = await check()
       if (holds(outcome)) return outcome
@@ -34,8 +36,9 @@ export async function pollUntil<T>(
     } catch (error) {
       failure = error
     }
+    if (isLast) break
     await new Promise(resume => setTimeout(resume, options.intervalMs ?? POLL_INTERVAL_MS))
-  } while (performance.now() < deadlineMs)
+  }
   const diagnostics = options.onTimeout?.() ?? ''
   throw new Error(
     `Waited ${timeoutMs} ms in vain until ${description}.${diagnostics === '' ? '' : `\n${diagnostics}`}`,

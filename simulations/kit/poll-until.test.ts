@@ -29,3 +29,12 @@ test('a timeout reports the description, the diagnostics and the last error', as
   t.is(error.message, 'Waited 1 ms in vain until the server answers.\nits log')
   t.is(error.cause, cause)
 })
+
+test('checks once more after a stall of this process that outlasts the timeout', async t => {
+  let isDone = false
+  setImmediate(() => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
+    isDone = true
+  })
+  t.true(await pollUntil('the work is done', () => isDone, { timeoutMs: 20 }))
+})
