@@ -114,12 +114,15 @@ const TESTS = [
   ['secrets', 'runtime/cli/services/vault-services'],
 ]
 
-/** These use only virtual time, so a low priority cannot fail them. The format is that of `TESTS`. */
+/**
+ * These use only virtual time, and run at a low priority. The longest comes first, because the first stage leaves the
+ * most CPU time. The format is that of `TESTS`.
+ */
 const SIMULATIONS = [
+  ['simulator', 'simulations/run/simulate-sweep'],
   ['company', 'simulations/company/growth'],
   ['doctor', 'simulations/doctor/doctor'],
   ['company', 'simulations/company/company', 'seed 1:*', 'seed 5:*', 'seed 16:*', 'seed 18:*'],
-  ['simulator', 'simulations/run/simulate-sweep'],
 ]
 
 export const PROGRAM_RUNS = runsOf(TESTS, file => avaCommand(file, ['--timeout=10m']))
