@@ -32,9 +32,8 @@ test('a timeout reports the description, the diagnostics and the last error', as
 
 test('checks once more after a stall of this process that outlasts the timeout', async t => {
   let isDone = false
-  setImmediate(() => {
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50)
-    isDone = true
-  })
-  t.true(await pollUntil('the work is done', () => isDone, { timeoutMs: 20 }))
+  const polling = pollUntil('the work is done', () => isDone, { timeoutMs: 200 })
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 250)
+  isDone = true
+  t.true(await polling)
 })
