@@ -12,7 +12,13 @@ import {
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
-import { bindNamespace, CONTROLLERS, deployment, installPolicy } from './bound-cluster.test.kit.ts'
+import {
+  bindNamespace,
+  configMapOf,
+  CONTROLLERS,
+  deployment,
+  installPolicy,
+} from './bound-cluster.test.kit.ts'
 import { startCacheBarrier } from './cache-barrier.test.kit.ts'
 
 const missing = missingForKubernetes()
@@ -112,8 +118,9 @@ async function released(
       .map(pod => started.get(pod.metadata.name) ?? '')
   }
   let sync: ReturnType<typeof bound.start> | undefined
+  /** Describes the pods after each check, so that none is described with the originals of the test's next step. */
   const until = (what: string, holds: () => Promise<boolean>) =>
-    pollUntil(what, async () => (await running(), holds()), {
+    pollUntil(what, () => holds().finally(running), {
       ...POLL,
       onTimeout: () => `${sync?.stderr}\n${[...started].join('\n')}`,
     })
@@ -353,6 +360,7 @@ withKubernetes('a Secret that the binding does not name never meets another rele
   await untilSettled()
   t.deepEqual(starts(), ['v2 bad one'])
 
+  const committedCopy = configMapOf(await call('GET', 'deployments/web'))
   t.is(await helm('v3 second two'), 'succeeded')
   await untilEvent('CanarySkipped')
   t.regex(JSON.stringify(await list('events')), /also changed the Secret secrets/)
@@ -367,11 +375,15 @@ withKubernetes('a Secret that the binding does not name never meets another rele
     /konorkestra\/(direct|held)-/.test(await template()),
   )
   await call('PATCH', 'deployments/web/scale', { spec: { replicas: 3 } })
-  await until('three pods run the new template', async () => {
-    const { replicas, updatedReplicas, availableReplicas } = Object(
-      (await call('GET', 'deployments/web'))?.status,
+  // The reference returns one pass after the marker. A pod that starts between Helm's writes would mix releases.
+  await until('three pods run the last template of the rollback', async () => {
+    const web = Object(await call('GET', 'deployments/web'))
+    const { observedGeneration, replicas, updatedReplicas, availableReplicas } = web.status
+    return (
+      configMapOf(web) === committedCopy &&
+      observedGeneration === web.metadata.generation &&
+      [replicas, updatedReplicas, availableReplicas].every(count => count === 3)
     )
-    return [replicas, updatedReplicas, availableReplicas].every(count => count === 3)
   })
   t.deepEqual(starts(), ['v3 second two'])
 
