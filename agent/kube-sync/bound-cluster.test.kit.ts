@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { promisify } from 'node:util'
+import { isDeepStrictEqual, promisify } from 'node:util'
 import { CrashCluster, manifest } from '../../simulations/crash/crash-cluster.ts'
 import type { KubernetesApi } from '../../simulations/kit/kubernetes-api.test.kit.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
@@ -76,6 +76,8 @@ export async function bindNamespace(
     return { ready: false, state: { waiting } }
   }
   let isOver = false
+  /** The last status of each pod, by UID. Like a kubelet, this writes only changes. */
+  const reported = new Map<string | undefined, object>()
   const reportPods = async (): Promise<boolean> => {
     for (const pod of await list('pods')) {
       const running = { name: 'app', ready: true, restartCount: 0, state: { running: {} } }
@@ -88,7 +90,9 @@ export async function bindNamespace(
         },
       ]
       const status = { phase: 'Running', conditions, containerStatuses: [container] }
-      await call('PATCH', `pods/${pod.metadata.name}/status`, { status })
+      const isReported = isDeepStrictEqual(reported.get(pod.metadata.uid), status)
+      if (!isReported) await call('PATCH', `pods/${pod.metadata.name}/status`, { status })
+      reported.set(pod.metadata.uid, structuredClone(status))
     }
     return isOver
   }
