@@ -1,4 +1,4 @@
-// The hold reads the ConfigMap from the API server's cache. On a busy machine, that cache can lag behind Helm's next
+// The hold reads the originals from the API server's cache. On a busy machine, that cache can lag behind Helm's next
 // write, and the upgrade is then not held (ADR 0073). This proxy excludes that case.
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -14,14 +14,17 @@ import { releaseOf } from './release-record.ts'
 
 const DEPLOYMENT = /^\/apis\/apps\/v1\/namespaces\/([^/]+)\/deployments\/[^/?]+/
 
-/** Returns a URL of the API at which a write of a Deployment waits until the cache has the ConfigMap `config`. */
+/** Returns a URL of the API at which a write of a Deployment waits until the cache has `config` and `secrets`. */
 export async function startCacheBarrier(t: TeardownContext, kube: KubernetesApi): Promise<string> {
   const { clusters, users } = JSON.parse(readFileSync(kube.kubeconfig, 'utf8'))
   const forward = async (incoming: IncomingMessage, response: ServerResponse): Promise<void> => {
     const { method, url = '' } = incoming
     const [path, namespace] = DEPLOYMENT.exec(url) ?? []
     if (method !== 'GET' && path && namespace)
-      await pollUntil('the cache has the ConfigMap', () => isCached(kube, path, namespace))
+      await Promise.all([
+        pollUntil('the cache has the ConfigMap', () => isMapCached(kube, path, namespace)),
+        pollUntil('the cache has the Secret', () => isSecretCached(kube, namespace)),
+      ])
     const headers = { ...incoming.headers, authorization: `Bearer ${users[0].user.token}` }
     const sent = request(clusters[0].cluster.server + url, { method, headers, rejectUnauthorized: false })
     const [answer] = (await once(incoming.pipe(sent), 'response')) as [IncomingMessage]
@@ -36,7 +39,7 @@ export async function startCacheBarrier(t: TeardownContext, kube: KubernetesApi)
 }
 
 /** A forced release writes the cached edition onto the Deployment, so its dry run reveals that edition. */
-async function isCached(kube: KubernetesApi, deployment: string, namespace: string): Promise<boolean> {
+async function isMapCached(kube: KubernetesApi, deployment: string, namespace: string): Promise<boolean> {
   const map = await kube.call<KubeObject>('GET', `/api/v1/namespaces/${namespace}/configmaps/config`)
   const forced = await kube.call<KubeObject>(
     'PATCH',
@@ -48,4 +51,20 @@ async function isCached(kube: KubernetesApi, deployment: string, namespace: stri
   return Object.entries(forced?.metadata.annotations ?? {})
     .filter(([key]) => key.startsWith('konorkestra/released-'))
     .every(([, text]) => map !== undefined && text.startsWith(`${releaseOf(map, undefined).edition},`))
+}
+
+/** A dry run on the parameter returns the cached edition. The parameter does not exist before the policy. */
+async function isSecretCached(kube: KubernetesApi, namespace: string): Promise<boolean> {
+  const base = `/api/v1/namespaces/${namespace}`
+  const secret = await kube.call<KubeObject>('GET', `${base}/secrets/secrets`)
+  const answer = await kube.call<KubeObject>(
+    'PATCH',
+    `${base}/serviceaccounts/config-konor-current?dryRun=All`,
+    {
+      metadata: { annotations: { 'konorkestra/secrets': 'secrets' } },
+    },
+  )
+  if (secret === undefined || answer === undefined) return true
+  const { edition } = releaseOf(secret, undefined)
+  return answer.metadata.annotations?.['konorkestra/secrets'] === `secrets,secrets=${edition}`
 }
