@@ -3,6 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
+import { Semaphore } from '../../runtime/lib/io/semaphore.ts'
 import { manifest } from '../../simulations/crash/crash-cluster.ts'
 import {
   type KubernetesApi,
@@ -22,7 +23,13 @@ import {
 import { startCacheBarrier } from './cache-barrier.test.kit.ts'
 
 const missing = missingForKubernetes()
-const withKubernetes = missing === undefined ? test : testWithout(missing)
+/** The hold needs Helm's writes within 2.5 seconds of each other. More scenarios at once starve the API server. */
+const slots = new Semaphore(4)
+const withKubernetes =
+  missing === undefined
+    ? (title: string, body: (t: ExecutionContext) => Promise<void>) =>
+        test(title, t => slots.run(() => body(t)))
+    : testWithout(missing)
 const teardowns: (() => void | Promise<void>)[] = []
 const CRASHING = { ready: false, restartCount: 3, state: { waiting: { reason: 'CrashLoopBackOff' } } }
 const POLL = { timeoutMs: 90_000, intervalMs: 400 }
@@ -147,6 +154,7 @@ async function released(
         secrets.join().endsWith(await editionOf('secrets/secrets'))
       )
     })
+  const template = async () => JSON.stringify((await call('GET', 'deployments/web'))?.spec)
   const key = (await cluster.konor('key', 'create', 'sync', '--team', 'sync')).stdout.trim()
   const file = join(cluster.directory, 'namespace.yaml')
   writeFileSync(file, manifest('Namespace', { path: '/shop' }, { approvals: 0, roles: { editor: ['sync'] } }))
@@ -196,6 +204,7 @@ async function released(
     untilEvent,
     untilSettled,
     record,
+    template,
     starts,
     during,
     start,
@@ -364,7 +373,7 @@ withKubernetes('a Secret that the binding does not name never meets another rele
   t.is(await helm('v3 second two'), 'succeeded')
   await untilEvent('CanarySkipped')
   t.regex(JSON.stringify(await list('events')), /also changed the Secret secrets/)
-  const template = async () => JSON.stringify((await call('GET', 'deployments/web'))?.spec)
+  const { template } = bound
   await until(
     'the edit is released',
     async () => (await record()).uncommitted && !(await template()).includes('konorkestra/direct-'),
@@ -402,6 +411,11 @@ withKubernetes('a bad edit right after an upgrade of another Secret still gets i
   t.is(await helm('v2 second two'), 'succeeded')
   await untilPods('v2 second two')
   await untilEvent('CanarySkipped')
+  // If the revision is late, the pods start from the originals, and no upgrade is held until it arrives.
+  await bound.until(
+    'the hold is armed',
+    async () => !(await bound.template()).includes('konorkestra/direct-'),
+  )
   await untilSettled()
   t.is(await helm('v3 bad two'), 'succeeded')
   await untilEvent('RolledBack')
