@@ -330,6 +330,13 @@ withKubernetes('a workload without a canary gets its upgrade at once, with an Ev
   await untilPods('v2 second two')
   t.deepEqual(starts(), ['v2 second two'])
   t.regex((await cluster.konor('config', 'get', '/shop', 'MODE')).stdout, /second/)
+
+  // The revision can arrive before any pass has seen the edit.
+  await stop()
+  t.is(await helm('v3 third three'), 'succeeded')
+  t.like(await cluster.konor('config', 'set', '/shop', 'MODE=third'), { code: 0 })
+  start()
+  await untilEvent('NotHeld', 2)
 })
 
 withKubernetes('a rejected edit alone holds no later deploy, and a rollback restores a release', async t => {

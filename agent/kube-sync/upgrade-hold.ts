@@ -46,6 +46,8 @@ export interface HoldRecord extends ReleaseRecord {
 /** What one pass knows about the upgrade. */
 export interface Upgrade extends Decision, Pick<Observation, 'present' | 'result' | 'deploys' | 'isQuiet'> {
   readonly record: HoldRecord
+  /** The original had an unreleased edit when this pass began. */
+  readonly isEdited: boolean
   readonly original: Source
   readonly originalSecret: Source | undefined
   /** The Secret that belongs to the values. */
@@ -65,6 +67,12 @@ export interface Upgrade extends Decision, Pick<Observation, 'present' | 'result
    * before it. False if the original has the data of that release.
    */
   readonly defersEdits: boolean
+}
+
+/** A notice whose message is `text` after the names of the workloads. */
+interface WorkloadNotice extends Omit<Notice, 'message'> {
+  readonly ids: readonly string[]
+  readonly text: string
 }
 
 function resultOf({ data, binaryData }: Source, state: FollowState | undefined): Observation['result'] {
@@ -170,6 +178,7 @@ export class UpgradeHold {
       record: { ...record, others: withoutEndedUpgrade(others, decision) },
       unheld: isPending ? due.filter(one => isLate || this.#isBypassed(one)).map(idOf) : [],
       untestable: isEdited && !isPending ? due.map(idOf) : [],
+      isEdited,
       isQuiet,
       waiting,
       defersEdits,
@@ -236,6 +245,8 @@ export class UpgradeHold {
   /** Makes the writes that must precede the record. A repetition after a crash does no harm. */
   async prepare(upgrade: Upgrade, stored: ReleaseRecord | undefined, copies: readonly Copy[]): Promise<void> {
     const { originalSecret, present, record, rolledBack, workloads } = upgrade
+    // The pass that releases an edit can be the only one that sees it.
+    await this.#report(upgrade, [this.#notHeld(upgrade)])
     const ids = [stored, record].flatMap(one =>
       [one, one?.uncommitted?.before].flatMap((release?: Release) => release?.secret?.id ?? []),
     )
@@ -278,11 +289,8 @@ export class UpgradeHold {
       const patched = operations.length === 0 ? undefined : await this.#namespace.patch(workload, operations)
       if (isFreed && patched !== undefined) released.push(idOf(workload))
     }
-    for (const notice of this.#noticesOf(upgrade, released)) {
-      const text = `${upgrade.present.edition} ${notice.message}`
-      if (this.#reported.get(notice.reason) !== text) await notify(this.#ports, upgrade.original, notice)
-      this.#reported.set(notice.reason, text)
-    }
+    const text = 'continues with its current template'
+    await this.#report(upgrade, [this.#held(upgrade), { ids: released, reason: 'Released', text }])
     return isChanging
   }
 
@@ -309,33 +317,34 @@ export class UpgradeHold {
     return [edition, record.secret?.edition ?? '', holds ? 'hold' : 'direct'].join()
   }
 
-  #noticesOf(upgrade: Upgrade, released: readonly string[]): readonly Notice[] {
-    const { workloads, isPending, result, unheld, record, present } = upgrade
-    const isEdited = changedKeys(record.digests, present.digests).length > 0
-    const marked = (prefix: string) =>
-      isPending && isEdited ? workloads.filter(one => this.#has(one, prefix)).map(idOf) : []
-    const held = marked(HELD).filter(id => !unheld.includes(id))
-    const bypassed = [...new Set([...marked(DIRECT), ...unheld])].filter(id => !held.includes(id))
-    const cause = unheld.length === 0 ? '' : `: ${whyNotHeld(record.others)}`
+  async #report({ present, original }: Upgrade, notices: readonly WorkloadNotice[]): Promise<void> {
+    for (const { ids, text, ...rest } of notices.filter(one => one.ids.length > 0)) {
+      const message = `${listText(ids)} ${text}`
+      const id = `${present.edition} ${message}`
+      if (this.#reported.get(rest.reason) !== id) await notify(this.#ports, original, { ...rest, message })
+      this.#reported.set(rest.reason, id)
+    }
+  }
+
+  #held({ workloads, isPending, result, unheld, record, present }: Upgrade): WorkloadNotice {
+    const isWaiting = isPending && changedKeys(record.digests, present.digests).length > 0
+    const marked = workloads.filter(one => isWaiting && this.#has(one, HELD))
+    const ids = marked.map(idOf).filter(id => !unheld.includes(id))
     const { namespace } = this.#binding
-    const resume = `To release it untested, run kubectl --namespace ${namespace} annotate --overwrite ${held.join(' ')} konorkestra/release=$(date +%s)`
+    const resume = `To release it untested, run kubectl --namespace ${namespace} annotate --overwrite ${ids.join(' ')} konorkestra/release=$(date +%s)`
     const hasFailed = result === 'failed' || result === 'replaced'
     const wait = hasFailed
       ? `keeps its earlier release, because the edit failed. Roll the upgrade back, or correct it`
       : 'keeps its earlier release until the edit has passed its canary'
-    const notices = [
-      { ids: held, reason: 'Held', text: `${wait}. ${resume}`, isWarning: hasFailed },
-      {
-        ids: bypassed,
-        reason: 'NotHeld',
-        text: `gets the edit with its new template, and no canary has tested them${cause}. Only a rollback with your deploy tool reverts them`,
-        isWarning: true,
-      },
-      { ids: released, reason: 'Released', text: 'continues with its current template', isWarning: false },
-    ]
-    return notices.flatMap(({ ids, text, ...rest }) =>
-      ids.length === 0 ? [] : { ...rest, message: `${listText(ids)} ${text}` },
-    )
+    return { ids, reason: 'Held', text: `${wait}. ${resume}`, isWarning: hasFailed }
+  }
+
+  #notHeld({ workloads, isEdited, unheld, untestable, record }: Upgrade): WorkloadNotice {
+    const direct = workloads.filter(one => isEdited && this.#has(one, DIRECT) && !this.#has(one, HELD))
+    const ids = [...new Set([...direct.map(idOf), ...unheld])]
+    const cause = unheld.length + untestable.length === 0 ? '' : `: ${whyNotHeld(record.others)}`
+    const text = `gets the edit with its new template, and no canary has tested them${cause}. Only a rollback with your deploy tool reverts them`
+    return { ids, reason: 'NotHeld', text, isWarning: true }
   }
 
   /** Any other update would stop pods before admission could refuse it. */
