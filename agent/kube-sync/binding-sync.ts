@@ -11,7 +11,6 @@ import { type Blocker, isPodOf, reachOf, whyIdle } from './workloads.ts'
 import { CopyLineage } from './copy-lineage.ts'
 import { crashCountsOf } from './missed-crashes.ts'
 import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
-import { whyNotHeld } from './other-secrets.ts'
 import { isLive, isReady } from './pod-failures.ts'
 import type { ServingPod } from './pod-requests.ts'
 import { idOf, outdatedIn, referencesTo, uses } from './references.ts'
@@ -157,9 +156,7 @@ export class BindingSync {
     const held = workloads
       .filter(one => onHold.has(idOf(one)))
       .map(deployment => ({ deployment, isUpgrade: upgrade?.releases.includes(idOf(deployment)) === true }))
-    const untestable = (upgrade?.untestable ?? []).map(
-      id => [id, whyNotHeld(upgrade?.record.others)] as const,
-    )
+    const untestable = upgrade?.untestable.map(id => [id, upgrade.whyNotHeld] as const) ?? []
     const isChanging = upgrade?.isQuiet === false
     return {
       copies,

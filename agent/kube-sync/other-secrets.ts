@@ -96,6 +96,6 @@ export function withoutEndedUpgrade(others: OtherSecrets, { record, isPending }:
   return isOpen ? others : { settled: others.settled }
 }
 
-export function whyNotHeld(others: OtherSecrets | undefined): string {
-  return `an upgrade also changed the Secret ${listText(others?.upgrade?.secrets ?? [])}, and a hold keeps only the binding's secret`
+export function whyNotHeld({ upgrade }: OtherSecrets): string {
+  return `an upgrade also changed the Secret ${listText(upgrade?.secrets ?? [])}, and a hold keeps only the binding's secret`
 }

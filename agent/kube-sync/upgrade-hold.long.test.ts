@@ -423,6 +423,9 @@ withKubernetes('a bad edit right after an upgrade of another Secret still gets i
     'the hold is armed',
     async () => !(await bound.template()).includes('konorkestra/direct-'),
   )
+  const warnings = (await bound.list('events')).filter(one => Object(one).reason === 'NotHeld')
+  t.is(warnings.length, 1)
+  t.regex(Object(warnings[0]).message, /web gets the edit.*also changed the Secret secrets/)
   await untilSettled()
   t.is(await helm('v3 bad two'), 'succeeded')
   await untilEvent('RolledBack')

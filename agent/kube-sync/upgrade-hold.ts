@@ -60,6 +60,8 @@ export interface Upgrade extends Decision, Pick<Observation, 'present' | 'result
   readonly unheld: readonly string[]
   /** The IDs of the workloads that get the revision without a canary, for the same reason. */
   readonly untestable: readonly string[]
+  /** That reason, with the names of the Secrets. The record drops them at the commit. */
+  readonly whyNotHeld: string
   /** Identifies the templates and the Secret that wait for the edit. Undefined if none does. */
   readonly waiting: string | undefined
   /**
@@ -178,6 +180,7 @@ export class UpgradeHold {
       record: { ...record, others: withoutEndedUpgrade(others, decision) },
       unheld: isPending ? due.filter(one => isLate || this.#isBypassed(one)).map(idOf) : [],
       untestable: isEdited && !isPending ? due.map(idOf) : [],
+      whyNotHeld: whyNotHeld(others),
       isEdited,
       isQuiet,
       waiting,
@@ -339,10 +342,10 @@ export class UpgradeHold {
     return { ids, reason: 'Held', text: `${wait}. ${resume}`, isWarning: hasFailed }
   }
 
-  #notHeld({ workloads, isEdited, unheld, untestable, record }: Upgrade): WorkloadNotice {
+  #notHeld({ workloads, isEdited, unheld, untestable, whyNotHeld: why }: Upgrade): WorkloadNotice {
     const direct = workloads.filter(one => isEdited && this.#has(one, DIRECT) && !this.#has(one, HELD))
-    const ids = [...new Set([...direct.map(idOf), ...unheld])]
-    const cause = unheld.length + untestable.length === 0 ? '' : `: ${whyNotHeld(record.others)}`
+    const ids = [...new Set([...direct.map(idOf), ...unheld, ...untestable])]
+    const cause = unheld.length + untestable.length === 0 ? '' : `: ${why}`
     const text = `gets the edit with its new template, and no canary has tested them${cause}. Only a rollback with your deploy tool reverts them`
     return { ids, reason: 'NotHeld', text, isWarning: true }
   }
