@@ -60,7 +60,7 @@ export interface Upgrade extends Decision, Pick<Observation, 'present' | 'result
   readonly unheld: readonly string[]
   /** The IDs of the workloads that get the revision without a canary, for the same reason. */
   readonly untestable: readonly string[]
-  /** That reason, with the names of the Secrets. The record drops them at the commit. */
+  /** Explains `unheld` and `untestable` to users. It names the Secrets, which `record` drops at the commit. */
   readonly whyNotHeld: string
   /** Identifies the templates and the Secret that wait for the edit. Undefined if none does. */
   readonly waiting: string | undefined
