@@ -60,7 +60,7 @@ export interface Leadership {
   readonly leader: RunningLeader
   readonly clusterId: string
   readonly member: CentralMember | undefined
-  /** How long the leader marks no node as suspect. */
+  /** How long the leader marks no node as suspect, and fires no deadline. */
   readonly boundMs: number
   readonly hasTakenOver: boolean
 }
@@ -85,7 +85,8 @@ export async function becomeLeader(parts: BecomeLeaderOptions): Promise<Leadersh
   // this must wait, or two contenders would be two members with the same name and epoch.
   const early = shared === undefined && !isRecoveryMode ? await openMember(options, boot, closers) : undefined
   const preset = options.gossip?.preset
-  const boundMs = detectionBoundMs(kernel.state, preset && { config: PRESETS[preset] })
+  // A new cluster has no agents that must reconnect first.
+  const boundMs = clusterRecord ? detectionBoundMs(kernel.state, preset && { config: PRESETS[preset] }) : 0
   const stops: (() => void)[] = []
   let isDeposed = false
   const hasLost = (): boolean => isDeposed

@@ -135,10 +135,8 @@ export class AgentLinks implements SessionHost<AgentSession> {
       suspectAfterMs,
       offlineAfterMs,
       suspectsAtOnce: this.guard.hasTakenOver,
-      livenessGraceMs: Math.max(
-        linkDetectionBoundMs({ heartbeatMs, suspectAfterMs, offlineAfterMs }),
-        options.livenessGraceMs ?? 0,
-      ),
+      livenessGraceMs:
+        options.livenessGraceMs ?? linkDetectionBoundMs({ heartbeatMs, suspectAfterMs, offlineAfterMs }),
     })
     this.#liveness = liveness
     this.#unsubscribe = [

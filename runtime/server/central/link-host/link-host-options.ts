@@ -57,7 +57,7 @@ export interface LinkHostOptions {
     /** How long a node stays suspect before it becomes offline. */
     readonly offlineAfterMs?: number
     /**
-     * Startup grace period in which no node is marked as failed. It lasts at least the detection bound that the
+     * Startup grace period in which no node is marked as failed. Defaults to the detection bound that the
      * timeouts above imply.
      */
     readonly livenessGraceMs?: number
