@@ -1,6 +1,8 @@
 // Turns a verification log into a summary line, `N passed, N failed[, N skipped]`, and an exit code.
 //
-//   node .ci/closing-line.mjs LOG STATUS
+//   node .ci/closing-line.mjs LOG STATUS [UNREACHED]
+//
+// UNREACHED is the number of runs that the deadline left out. Each counts as one skipped test.
 //
 // This is plain JavaScript so that it works when compilation fails. AVA prints the number of passed tests only if none
 // failed, so otherwise this script counts the check marks. A log without an AVA summary (formatting, lint or types
@@ -9,7 +11,7 @@ import { readFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
 import { describeFailures } from './describe-failures.mjs'
 
-const [logFile, statusText] = process.argv.slice(2)
+const [logFile, statusText, unreached = '0'] = process.argv.slice(2)
 const status = Number(statusText)
 const lines = stripVTControlCharacters(readFileSync(logFile, 'utf8')).split('\n')
 
@@ -37,5 +39,6 @@ if (skipForbidden) console.log('Tests were skipped although CI=true: install wha
 // Many CI services show only the end of a log, and a failure of an early tier is thousands of lines above it.
 const failedTests = describeFailures(lines)
 if (failedTests.length > 0) console.log(['Failures:', ...failedTests.slice(0, 50)].join('\n'))
-console.log(`${passed} passed, ${failures} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`)
+const notRun = skipped + Number(unreached)
+console.log(`${passed} passed, ${failures} failed${notRun > 0 ? `, ${notRun} skipped` : ''}`)
 process.exitCode = failures > 0 || skipForbidden ? status || 1 : 0

@@ -1,19 +1,37 @@
-// The last tier of CI: at least one test per feature against the real program. `npm run test:full` runs the rest.
-import { avaCommand, computingCommand } from './run-queue.mjs'
+// The place of each long test in CI's queue. A test that this file does not name runs last.
 
 /**
- * Feature, test file without `.long.test.ts`, and title patterns. Without a pattern the whole file runs. The slowest
- * come first.
+ * A feature, a test file without `.long.test.ts`, and title patterns. Without a pattern the whole file runs.
  *
- * @type {readonly (readonly [string, string, ...string[]])[]}
+ * @typedef {readonly [string, string, ...string[]]} Row
  */
-const TESTS = [
+
+/**
+ * These cover the five promises, and always run.
+ *
+ * @type {readonly Row[]}
+ */
+export const GATE = [
+  ['first-service', 'simulations/end-to-end/manual-path'],
+  ['git', 'simulations/end-to-end/production-example'],
+  ['waves', 'simulations/end-to-end/waves'],
+  ['guarded', 'simulations/end-to-end/failed-requests'],
+  ['environments', 'simulations/end-to-end/stopping'],
+  ['drift', 'simulations/end-to-end/drift'],
+  ['partitions', 'simulations/end-to-end/partitions', 'leader-unreachable*'],
+  ['company', 'simulations/company/company', 'seed 1:*', 'seed 5:*', 'seed 16:*', 'seed 18:*'],
+]
+
+/**
+ * At least one test per feature against the real program.
+ *
+ * @type {readonly Row[]}
+ */
+export const RING = [
   ['environments', 'simulations/end-to-end/sdk-tutorial'],
   ['join', 'simulations/end-to-end/container-restarts'],
   ['join', 'simulations/end-to-end/first-service-containers'],
   ['platforms', 'simulations/end-to-end/platforms'],
-  ['git', 'simulations/end-to-end/production-example'],
-  ['first-service', 'simulations/end-to-end/manual-path'],
   ['demo', 'simulations/browser/demo'],
   ['doctor', 'simulations/doctor/real-servers'],
   ['join', 'runtime/cli/join/run-joined'],
@@ -42,15 +60,12 @@ const TESTS = [
     'an edit waits*',
   ],
   ['kube-sync', 'agent/kube-sync/upgrade-hold'],
-  ['partitions', 'simulations/end-to-end/partitions', 'leader-unreachable*'],
   ['upgrades', 'simulations/end-to-end/upgrades'],
   ['upgrades', 'simulations/end-to-end/running-upgrade'],
   ['restore', 'runtime/cli/second-central', 'a frozen takeover*'],
   ['guarded', 'simulations/end-to-end/metric-recipes'],
-  ['guarded', 'simulations/end-to-end/failed-requests'],
   ['guarded', 'runtime/server/api/nearby-jobs'],
   ['terraform', 'agent/engines/terraform/terraform'],
-  ['environments', 'simulations/end-to-end/stopping'],
   ['flags', 'agent/conformance/flags/flags'],
   ['flags', 'simulations/end-to-end/flag-commands'],
   ['templates', 'simulations/end-to-end/nginx-and-postgresql'],
@@ -97,6 +112,9 @@ const TESTS = [
     'intended-failures',
     'compose-app',
   ].map(page => ['browser', `simulations/browser/${page}`]),
+  ['simulator', 'simulations/run/simulate-sweep'],
+  ['company', 'simulations/company/growth'],
+  ['doctor', 'simulations/doctor/doctor'],
   ['login', 'runtime/cli/login/login'],
   ['gossip', 'simulations/end-to-end/agents-gossip'],
   ['gossip', 'simulations/end-to-end/peer-last-good'],
@@ -104,8 +122,6 @@ const TESTS = [
   ['promotion', 'simulations/end-to-end/promotion'],
   ['workers', 'simulations/end-to-end/worker-recipes'],
   ['secrets', 'runtime/cli/secret-references'],
-  ['waves', 'simulations/end-to-end/waves'],
-  ['drift', 'simulations/end-to-end/drift'],
   ['git', 'runtime/cli/configuration-from-git'],
   ['openapi', 'runtime/cli/documented-responses'],
   ['templates', 'agent/run/templates/quoting-filters'],
@@ -114,24 +130,11 @@ const TESTS = [
   ['secrets', 'runtime/cli/services/vault-services'],
 ]
 
-/**
- * These use only virtual time, and run at a low priority. The longest comes first, because the first stage leaves the
- * most CPU time. The format is that of `TESTS`.
- */
-const SIMULATIONS = [
-  ['simulator', 'simulations/run/simulate-sweep'],
-  ['company', 'simulations/company/growth'],
-  ['doctor', 'simulations/doctor/doctor'],
-  ['company', 'simulations/company/company', 'seed 1:*', 'seed 5:*', 'seed 16:*', 'seed 18:*'],
+/** Only `npm run test:full` runs these. They need cgroup v1, or a program that `.ci/tools.sh` cannot install. */
+export const NOT_IN_CI = [
+  'agent/engines/kubernetes/crossplane',
+  'agent/engines/pulumi/pulumi',
+  'simulations/end-to-end/daemon-recipes',
+  'simulations/end-to-end/debian-packages',
+  'simulations/end-to-end/pods',
 ]
-
-export const PROGRAM_RUNS = runsOf(TESTS, file => avaCommand(file, ['--timeout=10m']))
-
-export const SIMULATION_RUNS = runsOf(SIMULATIONS, computingCommand)
-
-function runsOf(tests, commandOf) {
-  return tests.map(([feature, file, ...titles]) => ({
-    name: `end-to-end/${feature}: ${file}`,
-    command: [...commandOf(`${file}.long.test.js`), ...titles.map(one => `--match=${one}`)],
-  }))
-}

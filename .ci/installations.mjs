@@ -1,7 +1,8 @@
 // Installs the product as a new user would: outside the checkout, without a lock file, with each supported npm. Each
 // installation must have the locked versions, and its demo must roll a change out and clean up when it is killed.
 //
-//   node .ci/installations.mjs packed|git
+//   .ci/with-packages node .ci/installations.mjs packed
+//   node .ci/installations.mjs git
 //
 // `packed` installs the current build, and the SDK's package. `git` installs the last commit.
 import { execFileSync, spawn } from 'node:child_process'
@@ -12,7 +13,7 @@ import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { assertLockedVersions } from './locked-versions.mjs'
-import { packNodeSdk, packNpm } from './package/ecosystem-packages.mjs'
+import { packNodeSdk } from './package/ecosystem-packages.mjs'
 
 const DEMO_LIMIT_MS = 120_000
 const CLEAN_UP_LIMIT_MS = 30_000
@@ -41,7 +42,7 @@ if (source !== 'packed' && source !== 'git') throw new Error('Usage: node .ci/in
 const root = mkdtempSync(join(tmpdir(), 'konor-installations-'))
 const temporary = folderOf('tmp')
 try {
-  const spec = source === 'git' ? `git+${pathToFileURL('.').href}` : packNpm(root)
+  const spec = source === 'git' ? `git+${pathToFileURL('.').href}` : packedFile()
   const node = `node-${process.platform}-${process.arch}`
   const newestNode = join(fetchTool(node, 'latest'), node, 'bin')
   for (const { npm, isGlobal, isNewest } of INSTALLATIONS) {
@@ -58,6 +59,15 @@ try {
   }
 } finally {
   rmSync(root, { recursive: true, force: true })
+}
+
+function packedFile() {
+  const folder = process.env.KONOR_TEST_PACKAGES
+  if (folder === undefined) throw new Error('Run this script in .ci/with-packages.')
+  return join(
+    folder,
+    readdirSync(folder).find(name => name.endsWith('.tgz')),
+  )
 }
 
 function folderOf(name) {

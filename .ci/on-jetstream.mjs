@@ -17,7 +17,7 @@ const { url } = await startNats({ teardown: end => void teardowns.push(end) }, p
 const given = process.argv.slice(2)
 const files = given.some(arg => arg.includes('.test.js')) ? [] : jetStreamFiles('build')
 const args = [...files.map(file => `build/${file}`), ...given]
-const ava = spawn('node_modules/.bin/ava', ['--concurrency=3', '--timeout=20m', ...args], {
+const ava = spawn('node_modules/.bin/ava', ['--timeout=20m', ...args], {
   env: { ...process.env, KONOR_TEST_JOURNAL: url },
   stdio: 'inherit',
 })

@@ -1,134 +1,72 @@
-// The runs of `.ci/run`, in their order. A failed run does not stop later ones. The arguments are those of `.ci/run`.
+// Installs, runs CI's queue, and prints the closing lines. The arguments are those of `.ci/run`.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { PROGRAM_RUNS, SIMULATION_RUNS } from './end-to-end-runs.mjs'
-import { PROGRAMS_AT_ONCE, runQueue } from './run-queue.mjs'
+import { stripVTControlCharacters } from 'node:util'
+import { listChecks } from './check-list.mjs'
+import { orderChecks, recentChanges } from './check-order.mjs'
+import { describeFailures } from './describe-failures.mjs'
+import { runQueue } from './run-queue.mjs'
 import { openRunRecord } from './run-record.mjs'
+import { runSuite } from './run-suite.mjs'
 
 /** The results, and the last output of each run. */
 const LOGS = '.ci/logs'
+/** It counts from the start of this process. */
+const DEADLINE_MINUTES = 55
+/** These only end a run that hangs. The installations and the gate also download. */
+const LIMIT_MINUTES = { gate: 45, ring: 20 }
 
-/**
- * Ends a run that hangs. AVA's own timeout never fires if it expires within the `t.timeout` of any test, even a
- * finished one. On SIGINT, AVA names the pending tests. `timeout` also passes an interruption on to all processes.
- */
-const limited = (minutes, command) => [
-  'timeout',
-  '--verbose',
-  '--signal=INT',
-  '--kill-after=30s',
-  `${minutes}m`,
-  ...command,
-]
-
-/** The slowest ordinary run takes 15 minutes on a busy machine. Downloads and runs at a low priority take longer. */
-const LIMIT_MINUTES = { ordinary: 30, long: 60 }
-
-const SLOW_PARTS = 8
-
+const args = process.argv.slice(2)
 mkdirSync(LOGS, { recursive: true })
-const record = openRunRecord(`${LOGS}/results.log`, process.argv.slice(2))
+const record = openRunRecord(
+  `${LOGS}/results.log`,
+  args.filter(arg => arg !== '--all'),
+)
 const logOf = name => `${LOGS}/${name.replaceAll(/\W+/g, '-')}.log`
+const firstFailureOf = name => logOf(`${name} first failure`)
 
-/** Selects the runs now, and returns the function that starts them. */
-function queue(atOnce, runs, minutes = LIMIT_MINUTES.ordinary) {
-  const selected = record.select(runs).map(run => ({ ...run, command: limited(minutes, run.command) }))
-  return () =>
-    runQueue(selected, atOnce, (name, hasPassed, output) => {
-      writeFileSync(logOf(name), output)
-      const isIncomplete = process.env.CI === 'true' && /^\s*\d+ tests? (skipped|todo)\b/m.test(output)
-      record.add(name, hasPassed && !isIncomplete)
-    })
-}
-
-const slowParts = Array.from({ length: SLOW_PARTS }, (_none, index) => ({
-  name: `slow/${index + 1}`,
-  command: [
-    'env',
-    'KONOR_TIER=slow',
-    `KONOR_TIER_SHARD=${index + 1}/${SLOW_PARTS}`,
-    'node_modules/.bin/ava',
-    '--config=.ci/everyday.config.mjs',
-    '--concurrency=2',
-  ],
-}))
-
-/** The tests of processes, on the branches for macOS. It omits those that need Linux, which the tiers run. */
-const MACOS_RUN = {
-  name: 'simulated-macos',
-  command: [
-    'env',
-    `NODE_OPTIONS=--import=${new URL('simulate-macos.mjs', import.meta.url).href}`,
-    'node_modules/.bin/ava',
-    '--concurrency=2',
-    'build/agent/run/{health-monitor,process-output,run-once,running-command}.test.js',
-    'build/agent/run/{crashed-command,run-command,supervised-command}.slow.test.js',
-    'build/runtime/cli/dev/dev.slow.test.js',
-    'build/runtime/cli/end-to-end.test.js',
-  ],
-}
-
-/** The queues of one stage run side by side. */
-const STAGES = [
-  // The Spring starter ends an inspection after 20 s, so its tests must not compete with a tier for the cores.
-  [
-    queue(2, [
-      { name: 'java', command: ['.ci/test-java'] },
-      { name: 'lint/format', command: ['npm', 'run', '--silent', 'format:check'] },
-      { name: 'lint/typescript', command: ['npm', 'run', '--silent', 'lint'] },
-      { name: 'installed', command: ['node', '.ci/installations.mjs', 'packed'] },
-    ]),
-  ],
-  // The linter follows imports into the site's packages, so it must end before `npm ci` replaces them.
-  [
-    queue(1, [
-      {
-        name: 'site',
-        command: [
-          'bash',
-          '-c',
-          'source .ci/tools.sh && cd .ci/site && retry npm ci --no-audit --no-fund && npm test',
-        ],
-      },
-    ]),
-  ],
-  [queue(1, [{ name: 'quick', command: ['.ci/as-ordinary-user', 'npm', 'test'] }])],
-  [queue(2, [...slowParts, MACOS_RUN])],
-  [
-    queue(PROGRAMS_AT_ONCE, PROGRAM_RUNS),
-    queue(1, [{ name: 'lint/languages', command: ['bash', '.ci/lint-languages'] }], LIMIT_MINUTES.long),
-  ],
-]
-
-/** These run beside all stages, on the CPU time that downloads, waiting tests and the end of a stage leave. */
-const startSimulations = queue(1, SIMULATION_RUNS, LIMIT_MINUTES.long)
-
-// The installation follows the selection, so that a failed build leaves no earlier result. `npm install` also builds.
+// `npm install` also builds. The linter follows imports into the site's packages.
 const installations = [
   ['install/tools', 'install_tools'],
   ['install/packages', 'retry npm install --no-audit --no-fund'],
+  ['install/site', 'cd .ci/site && retry npm install --no-save --no-audit --no-fund'],
 ].map(([name, line]) => ({
   name,
-  command: limited(LIMIT_MINUTES.long, ['bash', '-c', `source .ci/tools.sh && ${line}`]),
+  command: ['bash', '-c', `source .ci/tools.sh && ${line}`],
+  limitMinutes: LIMIT_MINUTES.gate,
 }))
 let isInstalled = true
-await runQueue(installations, 2, (_name, hasPassed) => (isInstalled &&= hasPassed))
+await runQueue(installations, (_run, { hasPassed }) => (isInstalled &&= hasPassed))
 if (!isInstalled) {
   console.log('0 passed, 1 failed')
   process.exit(1)
 }
 
-const simulations = startSimulations()
-for (const stage of STAGES) await Promise.all(stage.map(start => start()))
-await simulations
+const { gate, rings } = listChecks()
+// The shards are selected before the rings turn, so each run stays in its shard.
+const selected = [record.select(gate), orderChecks(rings.map(record.select), recentChanges())].flat()
+await runSuite(
+  selected.map(run => ({ ...run, limitMinutes: LIMIT_MINUTES[run.isGate ? 'gate' : 'ring'] })),
+  args.includes('--all') ? Infinity : DEADLINE_MINUTES * 60_000,
+  (name, outcome, output, failure) => {
+    if (outcome !== 'skipped') writeFileSync(logOf(name), output)
+    if (failure !== undefined) writeFileSync(firstFailureOf(name), failure)
+    record.add(name, outcome)
+  },
+)
 
+for (const name of record.namesWith('flaky')) {
+  const lines = stripVTControlCharacters(readFileSync(firstFailureOf(name), 'utf8')).split('\n')
+  console.log([`FLAKY: ${name} (${firstFailureOf(name)})`, ...describeFailures(lines).slice(0, 5)].join('\n'))
+}
 const { text, hasPassed } = record.summary()
-console.log(text)
-const finished = record.finished()
+console.log(`${text} This took ${(performance.now() / 60_000).toFixed(0)} minutes.`)
 process.exitCode = hasPassed ? 0 : 1
+const finished = record.namesWith('passed', 'flaky', 'failed')
 // The closing line counts AVA's tests, and fails without any. A selection of other runs ends with the summary.
-if (finished.some(name => /^(quick|slow|end-to-end)/.test(name))) {
+if (finished.some(name => /^(quick|slow|end-to-end|long|simulated-macos)/.test(name))) {
   writeFileSync(logOf('all'), finished.map(name => readFileSync(logOf(name), 'utf8')).join('\n'))
-  const closing = ['.ci/closing-line.mjs', logOf('all'), `${process.exitCode}`]
-  process.exitCode = spawnSync(process.execPath, closing, { stdio: 'inherit' }).status ?? 1
+  const closing = [logOf('all'), process.exitCode, record.namesWith('skipped').length].map(String)
+  const { status } = spawnSync(process.execPath, ['.ci/closing-line.mjs', ...closing], { stdio: 'inherit' })
+  process.exitCode = status ?? 1
 }

@@ -1,90 +1,139 @@
-// Runs test commands side by side, and prints the output of each as soon as it ends.
+// Starts commands in order while a core is idle, and prints the output of each as soon as it ends.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
-import { availableParallelism, constants, tmpdir } from 'node:os'
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { availableParallelism, constants, cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 
-/** Tests of real programs wait for a part of their time, so one more run than cores keeps all cores busy. */
-export const PROGRAMS_AT_ONCE = Math.min(availableParallelism() + 1, 8)
+/**
+ * @typedef {object} Run
+ * @property {string} name
+ * @property {readonly string[]} command
+ * @property {boolean} [isAlone] No other run overlaps it.
+ * @property {number} [limitMinutes] A run that hangs is interrupted then. AVA's own timeout never fires if it expires
+ *   within the `t.timeout` of any test, even a finished one.
+ *
+ * @typedef {{ hasPassed: boolean, output: string, seconds: number, cpuSeconds: number }} Result
+ */
 
-/** The running children, each with the folder of its output. */
-const running = new Map()
+const SAMPLE_MS = 500
+/** The share of one core that must be idle during a sample. */
+const IDLE_SHARE = 0.6
+/** Waiting runs need memory, and may all wake at once. */
+const RUNS_PER_CORE_MAX = 4
+const INTERRUPT_GRACE_MS = 30_000
+
+/** `times` prints the CPU time of the shell, and then that of all processes that ended before their parents. */
+const MEASURED = `trap 'times >"$0"' EXIT; "$@"`
+
+const temporary = mkdtempSync(join(tmpdir(), 'konor-queue-'))
+/** `.ci/with-packages` builds them once for all runs. */
+export const PACKAGES_FOLDER = join(temporary, 'packages')
+
+/** Each running child leads its own process group. */
+const children = new Set()
+
+process.on('exit', () => {
+  for (const child of children) signalGroup(child, 'SIGTERM')
+  rmSync(temporary, { recursive: true, force: true })
+})
 
 // An interrupted run gets no result, so `--resume` starts it again.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
   process.on(signal, () => {
-    for (const [child, folder] of running) {
-      child.kill('SIGTERM')
-      rmSync(folder, { recursive: true })
-    }
     console.log('Interrupted. Add --resume to continue.')
     process.exit(128 + constants.signals[signal])
   })
 
 /**
- * Starts the runs in order, `atOnce` at a time.
+ * Starts the runs in order. The next one starts when nothing runs, or when a core is idle. Tests that wait therefore
+ * overlap, and tests that compute do not starve each other.
  *
- * @param {readonly { name: string, command: readonly string[] }[]} runs
- * @param {number} atOnce
- * @param {(name: string, hasPassed: boolean, output: string) => void} onResult
- * @returns {Promise<void>}
+ * @template {Run} R
+ * @param {readonly R[]} runs
+ * @param {(run: R, result: Result) => void} onResult
+ * @param {{ mayStart?: (run: R) => boolean, isCoreIdle?: () => Promise<boolean> }} options
+ * @returns {Promise<R[]>} The runs that `mayStart` refused at their turn.
  */
-export async function runQueue(runs, atOnce, onResult) {
-  const queue = [...runs]
-  const work = async () => {
-    for (let run = queue.shift(); run !== undefined; run = queue.shift()) {
-      const { hasPassed, output } = await execute(run)
-      onResult(run.name, hasPassed, output)
+export async function runQueue(runs, onResult, { mayStart = () => true, isCoreIdle = sampleCores } = {}) {
+  const running = new Set()
+  const refused = []
+  for (const run of runs) {
+    if (run.isAlone) await Promise.all(running)
+    while (running.size > 0 && mayStart(run)) {
+      const hasRoom = await Promise.race([isCoreIdle(), ...running])
+      if (hasRoom && running.size < RUNS_PER_CORE_MAX * availableParallelism()) break
     }
+    if (!mayStart(run)) {
+      refused.push(run)
+      continue
+    }
+    const ended = execute(run).then(result => {
+      running.delete(ended)
+      onResult(run, result)
+    })
+    running.add(ended)
+    if (run.isAlone) await ended
   }
-  await Promise.all(Array.from({ length: atOnce }, work))
+  await Promise.all(running)
+  return refused
 }
 
-/** Returns the command that runs one file, given relative to `build`. */
-export function avaCommand(file, flags) {
-  return [...wrappersOf(file), 'node_modules/.bin/ava', `build/${file}`, ...flags]
-}
-
-/** Returns the scripts that provide the Docker engine and the images that a file needs. */
-export function wrappersOf(file) {
-  if (file.includes('-containers.long.')) return ['.ci/with-images', '.ci/with-docker']
-  return /^(?:runtime\/konta\/.*|simulations\/browser\/compose-app)\.long\./.test(file)
-    ? ['.ci/with-docker']
-    : []
+/** Measures the whole machine, so that other programs count too. */
+async function sampleCores() {
+  const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0)
+  const [before, begunMs] = [idleMs(), performance.now()]
+  await sleep(SAMPLE_MS)
+  return idleMs() - before >= IDLE_SHARE * (performance.now() - begunMs)
 }
 
 /**
- * Simulations allocate many short-lived objects, and no core is free for a parallel collector. A mass join of 2,000
- * members fills the default heap of 4 GB.
+ * @param {Run} run
+ * @returns {Promise<Result>}
  */
-const COMPUTING_FLAGS = [
-  '--timeout=3h',
-  '--node-arguments=--max-semi-space-size=64 --single-threaded-gc --max-old-space-size=12288',
-]
-
-/**
- * Returns the command for a file that only computes, at a lower priority.
- *
- * @param {string} file
- */
-export function computingCommand(file) {
-  return ['nice', '-n', '10', ...avaCommand(file, COMPUTING_FLAGS)]
-}
-
-async function execute({ name, command: [program, ...args] }) {
+async function execute({ name, command, limitMinutes }) {
   // Use a file, because a process leaked by a broken test would hold a pipe open.
-  const folder = mkdtempSync(join(tmpdir(), 'konor-test-log-'))
-  const log = join(folder, 'log')
-  const [file, begunMs] = [openSync(log, 'w'), performance.now()]
-  const child = spawn(program, args, { stdio: ['ignore', file, file] })
-  running.set(child, folder)
+  const folder = mkdtempSync(join(temporary, 'run-'))
+  const [log, times] = [join(folder, 'log'), join(folder, 'times')]
+  writeFileSync(times, '')
+  const [file, begunMs] = [openSync(log, 'a'), performance.now()]
+  const child = spawn('bash', ['-c', MEASURED, times, ...command], {
+    env: { ...process.env, KONOR_TEST_PACKAGES: PACKAGES_FOLDER },
+    stdio: ['ignore', file, file],
+    detached: true,
+  })
+  children.add(child)
+  let timer
+  let hasHung = false
+  const interrupt = () => {
+    hasHung = true
+    writeFileSync(file, `  ✘ Interrupted at the limit of ${limitMinutes} minutes\n`)
+    // On SIGINT, AVA names the pending tests.
+    signalGroup(child, 'SIGINT')
+    timer = setTimeout(() => signalGroup(child, 'SIGKILL'), INTERRUPT_GRACE_MS)
+  }
+  if (limitMinutes !== undefined) timer = setTimeout(interrupt, limitMinutes * 60_000)
   const [code] = await once(child, 'exit')
-  running.delete(child)
+  clearTimeout(timer)
+  children.delete(child)
   closeSync(file)
-  const seconds = Math.round((performance.now() - begunMs) / 1_000)
-  const output = readFileSync(log, 'utf8')
-  console.log(`== ${name} ${code === 0 ? 'passed' : 'FAILED'} in ${seconds} s\n${output}`)
+  const [output, hasPassed] = [readFileSync(log, 'utf8'), code === 0 && !hasHung]
+  const seconds = (performance.now() - begunMs) / 1_000
+  const cpuSeconds = [...readFileSync(times, 'utf8').matchAll(/(\d+)m(\d+)[.,](\d+)s/g)].reduce(
+    (sum, [, minutes, whole, fraction]) => sum + 60 * Number(minutes) + Number(`${whole}.${fraction}`),
+    0,
+  )
+  const took = `${seconds.toFixed(0)} s, with ${cpuSeconds.toFixed(1)} s of CPU time`
+  console.log(`== ${name} ${hasPassed ? 'passed' : 'FAILED'} in ${took}\n${output}`)
   rmSync(folder, { recursive: true })
-  return { hasPassed: code === 0, output }
+  return { hasPassed, output, seconds, cpuSeconds }
+}
+
+function signalGroup({ pid }, signal) {
+  try {
+    process.kill(-pid, signal)
+  } catch (error) {
+    if (error.code !== 'ESRCH') throw error
+  }
 }

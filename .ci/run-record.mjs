@@ -33,8 +33,9 @@ function parseSelection(args) {
 }
 
 /**
- * `--resume` selects the runs without a result, `--failed` those that failed, and `--shard 2/4` every fourth run. Other
- * arguments are prefixes of names. Without `--resume` and `--failed`, the selected runs lose their earlier results.
+ * `--resume` selects the runs that were skipped or have no result, `--failed` those that failed or were flaky, and
+ * `--shard 2/4` every fourth run. Other arguments are prefixes of names. Without `--resume` and `--failed`, the
+ * selected runs lose their earlier results.
  *
  * @param {string} file One line per result. The last line of a run counts.
  * @param {string[]} args
@@ -42,17 +43,18 @@ function parseSelection(args) {
 export function openRunRecord(file, args) {
   const { resume, failed, prefixes, isInShard } = parseSelection(args)
   if (args.length === 0 || !existsSync(file)) writeFileSync(file, '')
-  const lines = readFileSync(file, 'utf8').matchAll(/^(passed|failed|pending) (.+)\n/gm)
+  const lines = readFileSync(file, 'utf8').matchAll(/^(passed|flaky|failed|skipped|pending) (.+)\n/gm)
   const results = new Map([...lines].map(([, result, name]) => [name, result]))
   const resultOf = name => results.get(name) ?? 'pending'
   const setResult = (name, result) => {
     results.set(name, result)
     appendFileSync(file, `${result} ${name}\n`)
   }
-  const wanted = [...(resume ? ['pending'] : []), ...(failed ? ['failed'] : [])]
+  const wanted = [...(resume ? ['pending', 'skipped'] : []), ...(failed ? ['failed', 'flaky'] : [])]
   /** The runs that match a prefix, in all shards. */
   const matching = []
   const names = () => matching.filter((_name, index) => isInShard(index))
+  const namesWith = (...some) => names().filter(name => some.includes(resultOf(name)))
   return {
     /**
      * Select all runs before the first starts, so that an interruption leaves no outdated result.
@@ -62,23 +64,30 @@ export function openRunRecord(file, args) {
     select: runs => {
       for (const { name } of runs)
         if (prefixes.length === 0 || prefixes.some(one => name.startsWith(one))) matching.push(name)
-      const named = runs.filter(({ name }) => names().includes(name))
+      const inShard = new Set(names())
+      const named = runs.filter(({ name }) => inShard.has(name))
       if (wanted.length > 0) return named.filter(({ name }) => wanted.includes(resultOf(name)))
       for (const { name } of named) if (results.has(name)) setResult(name, 'pending')
       return named
     },
-    /** @type {(name: string, hasPassed: boolean) => void} */
-    add: (name, hasPassed) => setResult(name, hasPassed ? 'passed' : 'failed'),
-    /** Returns the names of the runs that have a result, including the earlier ones. */
-    finished: () => names().filter(name => resultOf(name) !== 'pending'),
-    /** Includes the earlier results. A run without a result has not passed. */
+    /** @type {(name: string, result: 'passed' | 'flaky' | 'failed' | 'skipped') => void} */
+    add: setResult,
+    /** Records a result of `runQueue`. */
+    onResult: ({ name }, { hasPassed }) => setResult(name, hasPassed ? 'passed' : 'failed'),
+    /** Returns the names of the runs that have one of these results, including the earlier ones. */
+    namesWith,
+    /** Includes the earlier results. A run without a result has not passed. A skipped run fails nothing. */
     summary: () => {
       const unknown = prefixes.find(one => !matching.some(name => name.startsWith(one)))
       if (unknown !== undefined) return { text: `No run's name begins with ${unknown}.`, hasPassed: false }
       if (names().length === 0) return { text: 'Found no run.', hasPassed: false }
-      const open = names().filter(name => resultOf(name) !== 'passed')
+      const open = namesWith('failed', 'pending')
       const problems = open.map(name => `${resultOf(name) === 'failed' ? 'FAILED' : 'NOT RUN'}: ${name}\n`)
-      const text = `${problems.join('')}${names().length - open.length} of ${names().length} runs passed.`
+      const skipped = namesWith('skipped').length
+      const text = [
+        `${problems.join('')}${namesWith('passed', 'flaky').length} of ${names().length} runs passed.`,
+        ...(skipped > 0 ? [`The deadline left ${skipped} skipped. Add --resume to start them.`] : []),
+      ].join(' ')
       return { text, hasPassed: open.length === 0 }
     },
   }

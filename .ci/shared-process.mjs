@@ -1,26 +1,23 @@
 // Runs several test files in one AVA process, because loading the product takes longer than most files run.
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-
-// `import test from 'ava'` returns this reference. AVA has no public way to prefix titles, and its version is pinned.
-const { refs } = await import(new URL('../lib/worker/state.js', import.meta.resolve('ava')).href)
+import { refs } from './serial-tests.mjs'
 
 /**
- * Declares the tests of these files, each titled with its source file. They run one after another, so that each
- * reports its own duration.
+ * Declares the tests of these files, each titled with its source file.
  *
  * @param {readonly string[]} files Paths relative to `build`.
  * @param {string} folder The folder that AVA already prints before each title.
  */
 export async function declareTests(files, folder) {
-  const { serial } = refs.runnerChain
+  const test = refs.runnerChain
   const declarations = []
   let source = ''
   const collect =
     declare =>
     (title, ...rest) =>
       void declarations.push(declare.bind(null, `${source} › ${title}`, ...rest))
-  refs.runnerChain = Object.assign(collect(serial), { serial: collect(serial), skip: collect(serial.skip) })
+  refs.runnerChain = Object.assign(collect(test), { serial: collect(test), skip: collect(test.skip) })
   for (const file of files) {
     source = file.slice(folder.length + 1).replace(/\.js$/, '.ts')
     await import(pathToFileURL(join('build', file)).href)

@@ -7,8 +7,9 @@ import { execFileSync } from 'node:child_process'
 import { cpSync, readdirSync, rmSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { buildRelease } from './build-release.mjs'
-import { avaCommand, PROGRAMS_AT_ONCE, runQueue } from './run-queue.mjs'
+import { PACKAGES_FOLDER, runQueue } from './run-queue.mjs'
 import { openRunRecord } from './run-record.mjs'
+import { longCommand } from './test-commands.mjs'
 import { testFiles } from './test-files.mjs'
 
 /** The release's tests of public behavior, relative to `build`. Each pattern must match a file. */
@@ -82,10 +83,10 @@ const moves = record
     const main = join(buildRelease(release), 'build/runtime/cli/main.js')
     return {
       name,
-      command: avaCommand(`${file}.long.test.js`, ['--timeout=20m', `--match=${title}`, '--', main]),
+      command: longCommand(`${file}.long.test.js`, [`--match=${title}`, '--', main]),
     }
   })
-await runQueue(moves, 1, record.add)
+await runQueue(moves, record.onResult)
 
 replaceProduct(folder)
 process.chdir(folder)
@@ -94,12 +95,12 @@ execFileSync(process.execPath, ['.ci/sync-version.mjs'], { stdio: 'inherit' })
 
 const runs = files
   .filter(file => PUBLIC.some(pattern => pattern.test(file)))
-  .map(file => ({ name: file, command: avaCommand(file, ['--timeout=20m']) }))
+  .map(file => ({ name: file, command: longCommand(file) }))
 // The Spring starter ends an inspection after 20 s, so its tests run alone.
 const java = { name: 'agent/java', command: ['mvn', '-B', '-q', '-fae', '-f', 'agent/java', 'clean', 'test'] }
-const [javaRuns, otherRuns] = [[java], runs].map(record.select)
-await runQueue(javaRuns, 1, record.add)
-await runQueue(otherRuns, PROGRAMS_AT_ONCE, record.add)
+// The tests of 0.10.0 find the images through this variable.
+process.env.KONOR_TEST_IMAGES = PACKAGES_FOLDER
+await runQueue(record.select([{ ...java, isAlone: true }, ...runs]), record.onResult)
 const { text, hasPassed } = record.summary()
 console.log(text)
 process.exitCode = hasPassed ? 0 : 1

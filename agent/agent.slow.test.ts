@@ -98,7 +98,7 @@ test('a large bundle arrives intact', async t => {
     Array.from({ length: 10_000 }, (_, n) => [`key-${n}`, 'x'.repeat(1_500)]),
   )
   central.desire('web', { committed: central.generation(1, entries) })
-  // Central and the agent encode and hash 15 MB in this process, concurrently with the other tests.
+  // Central and the agent encode and hash 15 MB in this process.
   await pollUntil('it is applied', () => phase(central) === 'applied', { timeoutMs: 120_000 })
   t.is(agent.groups.values('web')?.size, 10_000)
 })

@@ -13,7 +13,7 @@ export const PROVIDER_PLATFORMS = [
 ]
 
 /** Returns the path of the tarball. The project must already be compiled. */
-export function packNpm(destination) {
+function packNpm(destination) {
   assertLockedVersions('.')
   return pack('.', destination)
 }
@@ -37,8 +37,15 @@ function pack(folder, destination) {
   return join(destination, output.trim().split('\n').at(-1))
 }
 
+/** Returns the path of the build's tarball. All kinds share it, because packing takes 20 seconds. */
+export function npmTarball(build) {
+  return (build.tarball ??= packNpm(build.work))
+}
+
 export function writeNpm(build) {
-  nameRepository(build, packNpm(build.out))
+  const packed = join(build.out, basename(npmTarball(build)))
+  cpSync(npmTarball(build), packed)
+  nameRepository(build, packed)
 }
 
 export function writeNodeSdk(build) {

@@ -3,7 +3,7 @@
 import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { addLibraryChoice } from './choose-libraries.mjs'
-import { packNpm } from './ecosystem-packages.mjs'
+import { npmTarball } from './ecosystem-packages.mjs'
 import { assertHostGlibcSuffices } from './required-glibc.mjs'
 import { LIBRARY_FOLDER } from './shipped-libraries.mjs'
 import { copy, link, put, run } from './tools.mjs'
@@ -25,17 +25,17 @@ export function agentTree({ work }, { program, licenses }, libraries) {
 }
 
 /** `konorkestra`: the npm package with its locked dependencies and a bundled Node. */
-export function wholeTree({ work }, node, libraries) {
+export function wholeTree(build, node, libraries) {
   const summary = 'Configuration rollouts with automatic rollback: central, agent and the full CLI'
   const about = { name: 'konorkestra', summary, services: ['konor', 'konor-agent'], verb: 'up' }
   const tree = treeOf(
-    work,
+    build.work,
     about,
     [readFileSync('LICENSE', 'utf8'), node.license, libraries.licenses].join('\n'),
   )
   const home = join(tree.root, HOME)
   mkdirSync(home, { recursive: true })
-  run('tar', ['-xf', packNpm(work), '--no-same-owner', '--strip-components=1'], home)
+  run('tar', ['-xf', npmTarball(build), '--no-same-owner', '--strip-components=1'], home)
   removeOtherPlatforms(join(home, 'node_modules'))
   copy(node.program, join(home, 'node'))
   assertHostGlibcSuffices([home])

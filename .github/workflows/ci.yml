@@ -7,23 +7,24 @@ on:
   schedule:
     - cron: '17 2 * * *'
   workflow_dispatch:
+  workflow_call:
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
+  group: ci-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
-  # A push or pull request runs .ci/run. The nightly and the manual run use the full suite, which has those tests too.
+  # A push, a release or a pull request runs all of .ci/run. The nightly and the manual run use the full suite, which has those tests too.
   test:
     strategy:
       fail-fast: false
       matrix:
         shard: [1/4, 2/4, 3/4, 4/4]
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 45 || 240 }}
+    timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 90 || 240 }}
     # The tests install Debian's packages, and create namespaces and mounts.
     container:
       image: node:26-bookworm
@@ -58,11 +59,11 @@ jobs:
           create-args: python=3.15 pip
       - run: ln -s "${{ steps.python.outputs.environment-path }}/bin/python3" /usr/local/bin/python3
       - if: github.event_name == 'push' || github.event_name == 'pull_request'
-        run: bash .ci/run --shard ${{ matrix.shard }}
+        run: bash .ci/run --all --shard ${{ matrix.shard }}
       - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         # A hosted runner has no cgroup v1, Pulumi or Crossplane. Without CI, those tests are skipped by name.
         run: |
-          bash .ci/run --shard ${{ matrix.shard }} installed java lint site || status=1
+          bash .ci/run --all --shard ${{ matrix.shard }} installed java lint site || status=1
           env -u CI npm run test:full -- --shard ${{ matrix.shard }}
           exit "${status:-0}"
 
@@ -115,7 +116,7 @@ jobs:
           npm ci --no-audit --no-fund
       - run: .ci/as-ordinary-user npm test
       - run: npm run package -- file deb rpm image
-      - run: npx ava --timeout=10m build/runtime/cli/install/single-file.long.test.js
+      - run: KONOR_TEST_PACKAGES=$PWD/dist npx ava --timeout=10m build/runtime/cli/install/single-file.long.test.js
 
   # Measures the simulator, and takes too long to share the time limit of the tests.
   mutate:

@@ -16,6 +16,9 @@ defaults:
     shell: bash
 
 jobs:
+  test:
+    uses: ./.github/workflows/ci.yml
+
   build:
     strategy:
       matrix:
@@ -79,7 +82,7 @@ jobs:
 
   # This job can write, so it installs no dependency.
   release:
-    needs: build
+    needs: [test, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:

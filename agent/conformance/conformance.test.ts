@@ -1,6 +1,4 @@
-import { availableParallelism } from 'node:os'
 import test, { type ExecutionContext } from 'ava'
-import { Semaphore } from '../../runtime/lib/io/semaphore.ts'
 import { findProgram } from '../../simulations/kit/system-program.test.kit.ts'
 import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import { build } from './client-program.test.kit.ts'
@@ -14,11 +12,6 @@ import { CONFORMANCE_SCENARIOS, type ConformanceScenario } from './scenarios.tes
 /** A client that fails to exit hangs. This timeout gives a clearer message than the suite's. */
 const SCENARIO_TIMEOUT_MS = 60_000
 const BUILD_TIMEOUT_MS = 300_000
-/**
- * Starting a client blocks this process briefly. If all started at once, the first clients would get no response to
- * `hello` in time, and would reconnect. A JVM needs about a CPU second to start, so the limit follows the cores.
- */
-const scenarios = new Semaphore(Math.min(3 * availableParallelism(), 12))
 
 for (const language of LANGUAGES) {
   const missing = language.needs.filter(program => findProgram(program) === undefined)
@@ -29,10 +22,8 @@ for (const language of LANGUAGES) {
             // Compiling can be slow on a busy machine, so it has its own timeout.
             t.timeout(BUILD_TIMEOUT_MS)
             await build(language)
-            await scenarios.run(() => {
-              t.timeout(SCENARIO_TIMEOUT_MS)
-              return play(t, language)
-            })
+            t.timeout(SCENARIO_TIMEOUT_MS)
+            await play(t, language)
           })
       : testWithout(
           `The SDK for ${language.name} is not tested: there is no ${missing.join(' and no ')} here.`,

@@ -3,7 +3,6 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
-import { Semaphore } from '../../runtime/lib/io/semaphore.ts'
 import { manifest } from '../../simulations/crash/crash-cluster.ts'
 import {
   type KubernetesApi,
@@ -23,13 +22,7 @@ import {
 import { startCacheBarrier } from './cache-barrier.test.kit.ts'
 
 const missing = missingForKubernetes()
-/** The hold needs Helm's writes within 2.5 seconds of each other. More scenarios at once starve the API server. */
-const slots = new Semaphore(4)
-const withKubernetes =
-  missing === undefined
-    ? (title: string, body: (t: ExecutionContext) => Promise<void>) =>
-        test(title, t => slots.run(() => body(t)))
-    : testWithout(missing)
+const withKubernetes = missing === undefined ? test : testWithout(missing)
 const teardowns: (() => void | Promise<void>)[] = []
 const CRASHING = { ready: false, restartCount: 3, state: { waiting: { reason: 'CrashLoopBackOff' } } }
 const POLL = { timeoutMs: 90_000, intervalMs: 400 }

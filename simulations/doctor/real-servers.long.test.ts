@@ -29,8 +29,6 @@ import {
   type Site,
 } from './real-servers.test.kit.ts'
 
-/** A row mostly waits for bakes. */
-const ROWS_AT_ONCE = 6
 const SECOND_ANSWER = 20
 
 interface Setup extends Launch {
@@ -227,20 +225,11 @@ test.after.always(async () => {
   for (const teardown of teardowns) await teardown()
 })
 
-const waiting: (() => void)[] = []
-let rowsBegun = 0
-
-async function waitForTurn(t: ExecutionContext): Promise<void> {
-  if (++rowsBegun > ROWS_AT_ONCE) await new Promise<void>(resume => waiting.push(resume))
-  t.teardown(() => waiting.shift()?.())
-}
-
 for (const row of ROWS) {
   const result = row.gap
     ? `the doctor reports "${row.gap.finding}", and after its fix`
     : 'the doctor passes, and'
   testWithServers(`${row.title}: ${result} a fatal value stops at one node`, async (t: ExecutionContext) => {
-    await waitForTurn(t)
     const fleet = await sharedFleet()
     const install = (node: string): Promise<Instance> => Instance.install(t, fleet, node, row.group, row.site)
     const stage = { ...row, t, fleet, install, nodes: await Promise.all(NODES.map(install)) }

@@ -1,10 +1,9 @@
 // Runs the unchanged recipes of docs/examples/daemons against Debian's daemons and their own systemd units.
-import { execFile } from 'node:child_process'
-import { copyFileSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
 import { manifests } from '../kit/central.test.kit.ts'
+import { PACKAGES_FOLDER, missingPackages } from '../kit/packages.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { bootSystemdMachine, missingForSystemdMachine } from '../kit/systemd-machine.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
@@ -81,7 +80,7 @@ const DAEMONS: Readonly<Record<string, Daemon>> = {
   },
 }
 
-const missing = missingForSystemdMachine()
+const missing = missingForSystemdMachine() ?? missingPackages
 const withSystemd = missing === undefined ? test : testWithout(missing)
 
 withSystemd(
@@ -89,11 +88,8 @@ withSystemd(
   async (t: ExecutionContext) => {
     t.timeout(30 * 60_000)
     const [folder, root] = [tempDir(t), findProjectRoot()]
-    const build = ['.ci/package/main.mjs', 'deb', '--out', join(folder, 'dist')]
-    const [{ shell }] = await Promise.all([
-      bootSystemdMachine(t, folder, PACKAGES.split(' ')),
-      promisify(execFile)(process.execPath, build, { cwd: root }),
-    ])
+    cpSync(PACKAGES_FOLDER, join(folder, 'dist'), { recursive: true })
+    const { shell } = await bootSystemdMachine(t, folder, PACKAGES.split(' '))
     const until = (line: string): Promise<string> =>
       pollUntil(`\`${line}\` succeeds`, () => shell(`${line} || { sleep 1; false; }; echo ok`), {
         timeoutMs: 120_000,

@@ -1,25 +1,20 @@
 // Tests the Debian packages on a machine with real systemd.
-import { execFile } from 'node:child_process'
+import { cpSync } from 'node:fs'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
+import { PACKAGES_FOLDER, missingPackages } from '../kit/packages.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
-import { findProgram } from '../kit/system-program.test.kit.ts'
 import { bootSystemdMachine, missingForSystemdMachine } from '../kit/systemd-machine.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
 import { testWithout } from '../kit/test-with.test.kit.ts'
 
-const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 const TEST_TIMEOUT_MS = 20 * 60_000
 const START_TIMEOUT_MS = 120_000
 const GROUP =
   '{ apiVersion: konorkestra/v1, kind: Group, metadata: { name: shop }, spec: { sets: [/shop], policy: eventual } }'
 const READ = 'konor read shop greeting --socket /run/konor/konor.sock'
 
-const missing =
-  missingForSystemdMachine() ??
-  (findProgram('strip') ? undefined : 'Building the packages needs the Debian package binutils.')
+const missing = missingForSystemdMachine() ?? missingPackages
 const withSystemd = missing === undefined ? test : testWithout(missing)
 
 withSystemd(
@@ -27,8 +22,7 @@ withSystemd(
   async (t: ExecutionContext) => {
     t.timeout(TEST_TIMEOUT_MS)
     const folder = tempDir(t)
-    const build = ['.ci/package/main.mjs', 'deb', '--out', join(folder, 'dist')]
-    await promisify(execFile)(process.execPath, build, { cwd: ROOT })
+    cpSync(PACKAGES_FOLDER, join(folder, 'dist'), { recursive: true })
     const { shell } = await bootSystemdMachine(t, folder)
     const install = (name: string): Promise<string> =>
       shell(`apt-get install --yes --reinstall /mnt/dist/${name}_*.deb`)

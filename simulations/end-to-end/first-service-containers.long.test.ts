@@ -1,6 +1,6 @@
 // Runs the Dockerfile and the Compose file of the manual's first page, in containers that have no glibc.
 import { execFile } from 'node:child_process'
-import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 import test from 'ava'
@@ -8,13 +8,13 @@ import type { DoctorView } from '../../runtime/core/contract/protection-views.ts
 import { ChildProgram } from '../kit/child-program.test.kit.ts'
 import { startCluster } from '../kit/cluster.test.kit.ts'
 import { busyboxImage } from '../kit/container-images.test.kit.ts'
+import { missingPackages, packageFile } from '../kit/packages.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWithout } from '../kit/test-with.test.kit.ts'
 
-const { KONOR_TEST_IMAGES: IMAGES = '', KONOR_DOCKER_HOME } = process.env
 /** Central listens on Docker's bridge, so the engine must have a network namespace of its own. */
-const withEngine =
-  IMAGES && KONOR_DOCKER_HOME ? test : testWithout('root, and `.ci/with-images .ci/with-docker`')
+const missing = process.env['KONOR_DOCKER_HOME'] ? missingPackages : 'root, and `.ci/with-docker`'
+const withEngine = missing === undefined ? test : testWithout(missing)
 const BRIDGE = '172.17.0.1'
 const NODES = ['staging', 'prod-1', 'prod-2', 'prod-3']
 const WAIT = { timeoutMs: 3 * 60_000 }
@@ -45,8 +45,7 @@ async function buildNodeImage(home: string): Promise<void> {
 withEngine('a harmful value stays in staging, in containers without glibc', async t => {
   t.timeout(15 * 60_000)
   const { home, up, konor } = await startCluster(t)
-  const archive = readdirSync(IMAGES).find(name => name.startsWith('konorkestra-agent')) ?? ''
-  await run(home, 'docker', ['load', '--input', join(IMAGES, archive)])
+  await run(home, 'docker', ['load', '--input', packageFile(/^konorkestra-agent.*\.image\.tar$/)])
   await buildNodeImage(home)
   cpSync('docs/examples/first-service', home, { recursive: true })
   await run(home, 'docker', ['build', '--tag', 'shop', '.'])

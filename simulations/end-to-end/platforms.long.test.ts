@@ -8,14 +8,16 @@ import test, { type ExecutionContext } from 'ava'
 import { manifests } from '../kit/central.test.kit.ts'
 import { ChildProgram } from '../kit/child-program.test.kit.ts'
 import { freePort } from '../kit/free-port.test.kit.ts'
+import { missingPackages, packageFile } from '../kit/packages.test.kit.ts'
 import { KONOR_MAIN, runKonor } from '../kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
 import { testWithout } from '../kit/test-with.test.kit.ts'
 import { ARM64, createSystem, hasOtherSystems } from './other-systems.test.kit.ts'
 
-const testElsewhere = hasOtherSystems
-  ? test
-  : testWithout('root on Debian for x64, after `source .ci/tools.sh && install_tools`')
+const missing = hasOtherSystems
+  ? missingPackages
+  : 'root on Debian for x64, after `source .ci/tools.sh && install_tools`'
+const testElsewhere = missing === undefined ? test : testWithout(missing)
 
 /** An emulated central needs about a minute of CPU time. */
 const WAIT = { timeoutMs: 5 * 60_000 }
@@ -33,18 +35,16 @@ const onHost = (t: ExecutionContext, ...command: string[]): Konor => {
   return { command: command.length > 0 ? command : [process.execPath, KONOR_MAIN], folder, prefix: folder }
 }
 
-let dist = ''
-const built = (pattern: RegExp) => join(dist, readdirSync(dist).find(name => pattern.test(name)) ?? '')
+/** The files of the agent's Debian package. */
+let extracted = ''
 
-test.before(async t => {
-  if (!hasOtherSystems) return
-  t.timeout(15 * 60_000)
-  dist = join(mkdtempSync(join(tmpdir(), 'konor-platforms-')), 'dist')
-  await run(process.execPath, ['.ci/package/main.mjs', 'file', 'deb', '--out', dist])
-  await run('dpkg-deb', ['--extract', built(/^konorkestra-agent_/), join(dist, 'agent')])
+test.before(async () => {
+  if (missing !== undefined) return
+  extracted = mkdtempSync(join(tmpdir(), 'konor-platforms-'))
+  await run('dpkg-deb', ['--extract', packageFile(/^konorkestra-agent_.*\.deb$/), extracted])
 })
 
-test.after.always(() => dist === '' || rmSync(join(dist, '..'), { recursive: true }))
+test.after.always(() => extracted === '' || rmSync(extracted, { recursive: true }))
 
 /** A good change reaches the program and commits. A bad one crashes it, and rolls back. */
 async function rollsOutAndBack(t: ExecutionContext, central: Konor, node: Konor, busybox: string) {
@@ -105,7 +105,7 @@ const libcOf = ({ pid }: ChildProgram) =>
 testElsewhere('a copy of the single executable serves in an empty root, under another path', async t => {
   const root = tempDir(t)
   const enter = createSystem('empty', root)
-  await run(join(dist, 'agent/usr/bin/konor'), ['agent', 'copy', join(root, 'volume/konor')])
+  await run(join(extracted, 'usr/bin/konor'), ['agent', 'copy', join(root, 'volume/konor')])
   const node = { command: [...enter, '/volume/konor'], folder: root, prefix: '' }
   const { agent } = await rollsOutAndBack(t, onHost(t), node, '/app/busybox')
 
@@ -143,7 +143,7 @@ testElsewhere('a copy of the single executable serves in an empty root, under an
 testElsewhere('the download unpacks itself and serves on musl', async t => {
   const root = tempDir(t)
   const enter = createSystem('musl', root)
-  cpSync(built(/^konor-linux-/), join(root, 'download'))
+  cpSync(packageFile(/^konor-linux-/), join(root, 'download'))
   await rollsOutAndBack(
     t,
     onHost(t),
@@ -156,7 +156,7 @@ testElsewhere('the packaged central serves on glibc 2.28, and the packaged agent
   const install = async (system: 'glibc 2.17' | 'glibc 2.28', file: RegExp): Promise<Konor> => {
     const root = tempDir(t)
     const enter = createSystem(system, root)
-    await run('dpkg-deb', ['--extract', built(file), root])
+    await run('dpkg-deb', ['--extract', packageFile(file), root])
     return { command: [...enter, '/usr/bin/konor'], folder: root, prefix: '' }
   }
   const central = await install('glibc 2.28', /^konorkestra_/)
@@ -165,9 +165,9 @@ testElsewhere('the packaged central serves on glibc 2.28, and the packaged agent
 
 testElsewhere('a host that fits provides the libraries, with or without the shipped ones', async t => {
   const alone = join(tempDir(t), 'konor')
-  cpSync(join(dist, 'agent/usr/bin/konor'), alone)
+  cpSync(join(extracted, 'usr/bin/konor'), alone)
   t.regex((await run(alone, ['--version'])).stdout, /^\d+\./)
-  const node = onHost(t, join(dist, 'agent/usr/bin/konor'))
+  const node = onHost(t, join(extracted, 'usr/bin/konor'))
   const { agent } = await rollsOutAndBack(t, onHost(t), node, '/bin/busybox')
   t.is(libcOf(agent), '/usr/lib/x86_64-linux-gnu/libc.so.6')
 })
@@ -181,9 +181,7 @@ testElsewhere(
     cpSync(ARM64.node, join(home, 'node'))
     addLibraryChoice(join(home, 'node'), ARM64.compiler)
     mkdirSync(join(home, 'konor-lib'))
-    for (const name of readdirSync(join(dist, 'agent/usr/lib/konor-lib')).filter(one =>
-      one.includes('.so'),
-    )) {
+    for (const name of readdirSync(join(extracted, 'usr/lib/konor-lib')).filter(one => one.includes('.so'))) {
       const own = name.replace('x86-64.so.2', 'aarch64.so.1')
       cpSync(join(ARM64.libraries, own), join(home, 'konor-lib', own), { dereference: true })
     }

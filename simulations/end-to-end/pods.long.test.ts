@@ -1,10 +1,8 @@
 // Tests the images, the Helm chart and the examples on a node with a real kubelet.
 
-import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
 import { parseDocument } from 'yaml'
 import { deployment as deploymentOf } from '../../agent/kube-sync/bound-cluster.test.kit.ts'
@@ -15,6 +13,7 @@ import {
   missingForKubernetesNode,
   startKubernetesNode,
 } from '../kit/kubernetes-node.test.kit.ts'
+import { PACKAGES_FOLDER, missingPackages } from '../kit/packages.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
 import { testWithout } from '../kit/test-with.test.kit.ts'
@@ -26,7 +25,7 @@ const EXAMPLES = join(ROOT, 'docs/examples/kubernetes')
 const TEST_TIMEOUT_MS = 20 * 60_000
 const WAIT = '--timeout=5m'
 
-const missing = missingForKubernetesNode()
+const missing = missingForKubernetesNode() ?? missingPackages
 const withPods = missing === undefined ? test.serial : testWithout(missing)
 const teardowns: (() => void | Promise<void>)[] = []
 let node: KubernetesNode
@@ -36,11 +35,9 @@ test.before(async t => {
   t.timeout(TEST_TIMEOUT_MS)
   const context = { teardown: (one: () => void | Promise<void>) => void teardowns.unshift(one) }
   const folder = tempDir(context)
-  const build = ['.ci/package/main.mjs', 'image', '--out', join(folder, 'dist')]
-  await promisify(execFile)(process.execPath, build, { cwd: ROOT })
   node = await startKubernetesNode(context)
   const base = busyboxImage(folder, 'debian:stable-slim')
-  await node.shell(`for image in ${base} ${folder}/dist/*.image.tar; do ctr images import "$image"; done`)
+  await node.shell(`for image in ${base} ${PACKAGES_FOLDER}/*.image.tar; do ctr images import "$image"; done`)
 })
 test.after.always(async () => {
   for (const one of teardowns) await one()

@@ -82,3 +82,11 @@ test('reports skipped tests, and fails on them under CI', async t => {
   t.deepEqual(await close(t, log, 0), ['5 passed, 0 failed, 2 skipped', 0])
   t.deepEqual(await close(t, log, 0, { CI: 'true' }), ['5 passed, 0 failed, 2 skipped', 1])
 })
+
+test('runs that the deadline left out count as skipped, and do not fail CI', t => {
+  const file = join(tempDir(t), 'log')
+  writeFileSync(file, '  5 tests passed\n')
+  const env = { ...process.env, CI: 'true' }
+  const closed = spawnSync(process.execPath, [program, file, '0', '3'], { env, encoding: 'utf8' })
+  t.like(closed, { stdout: '5 passed, 0 failed, 3 skipped\n', status: 0 })
+})

@@ -11,12 +11,12 @@ test('the full suite repeats failed runs, resumes the rest, and passes only when
   const { openRunRecord } = await import(pathToFileURL('.ci/run-record.mjs').href)
   const file = join(tempDir(t), 'results')
   const first = openRunRecord(file, [])
-  first.add('good', true)
-  first.add('bad', false)
+  first.add('good', 'passed')
+  first.add('bad', 'failed')
   const pass = (...args: string[]) => {
     const record = openRunRecord(file, args)
     const names = (record.select(RUNS) as typeof RUNS).map(({ name }) => name)
-    for (const name of names) record.add(name, true)
+    for (const name of names) record.add(name, 'passed')
     return [names, record.summary().hasPassed]
   }
   t.deepEqual(pass('--failed'), [['bad'], false])
@@ -25,6 +25,18 @@ test('the full suite repeats failed runs, resumes the rest, and passes only when
   t.deepEqual(pass('--resume', '--failed'), [[], true])
   openRunRecord(file, [])
   t.deepEqual(pass('--resume'), [['good', 'bad', 'interrupted'], true])
+})
+
+test('flaky and skipped runs fail nothing, and a later command can start them', async t => {
+  const { openRunRecord } = await import(pathToFileURL('.ci/run-record.mjs').href)
+  const file = join(tempDir(t), 'results')
+  const record = openRunRecord(file, [])
+  record.select(RUNS)
+  for (const [index, { name }] of RUNS.entries()) record.add(name, ['passed', 'flaky', 'skipped'][index])
+  t.true(record.summary().hasPassed)
+  t.regex(record.summary().text, /^2 of 3 runs passed\. The deadline left 1 skipped/)
+  const selected = ['--failed', '--resume'].map(flag => openRunRecord(file, [flag]).select(RUNS))
+  t.deepEqual(selected, [[{ name: 'bad' }], [{ name: 'interrupted' }]])
 })
 
 test('the shards together have each run once, and an interrupted shard keeps no earlier result', async t => {
@@ -36,7 +48,7 @@ test('the shards together have each run once, and an interrupted shard keeps no 
   }
   t.deepEqual([select('--shard=1/2'), select('--shard=2/2')], [['good', 'interrupted'], ['bad']])
   const whole = openRunRecord(file, [])
-  for (const { name } of RUNS) whole.add(name, true)
+  for (const { name } of RUNS) whole.add(name, 'passed')
   select('--shard=2/2')
   t.deepEqual(select('--resume'), ['bad'])
 })
@@ -44,7 +56,7 @@ test('the shards together have each run once, and an interrupted shard keeps no 
 test('a misspelled name fails the suite, also beside a correct one', async t => {
   const { openRunRecord } = await import(pathToFileURL('.ci/run-record.mjs').href)
   const record = openRunRecord(join(tempDir(t), 'results'), ['good', 'bda'])
-  for (const { name } of record.select(RUNS)) record.add(name, true)
+  for (const { name } of record.select(RUNS)) record.add(name, 'passed')
   t.deepEqual(record.summary(), { text: "No run's name begins with bda.", hasPassed: false })
 })
 
