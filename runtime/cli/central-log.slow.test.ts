@@ -19,7 +19,6 @@ test('central logs one line per change and counts repeated connections from a re
   const central = await up('central', ['--log-level', 'debug'])
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
   await agent('n1', (await konor(['token', 'create', 'payments', '-q'])).out.trim())
-  await pollUntil('the agent is linked', () => linesOf(central, /^agent connected$/).length > 0)
   const why = 'für den Ansturm: 50% more'
   const set = ['config', 'set', '/teams/payments', 'region=antarctica', '--wait', '-o', 'json']
   const job = JSON.parse((await konor([...set, '--message', why])).out) as JobView

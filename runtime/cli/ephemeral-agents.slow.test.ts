@@ -23,15 +23,13 @@ test('an ephemeral agent exits when its current token is rejected, even if it us
   const { agent, konor, createToken } = await prepare(t)
   const [first, second] = [await createToken('--ephemeral'), await createToken('--ephemeral')]
   const before = await agent('n1', first.token)
-  await before.waitForOutput(WELCOMED)
   await before.stop()
   const current = await agent('n1', second.token)
-  await current.waitForOutput(WELCOMED)
   await konor(['token', 'revoke', second.id])
   await konor(['node', 'remove', 'n1'])
   t.not((await current.exited).code, 0)
   t.regex(current.stderr, new RegExp(`KONOR_AGENT_BAD_TOKEN.*rejected token ${second.id}.*revoked`))
-  await (await agent('n1', (await createToken('--ephemeral')).token)).waitForOutput(WELCOMED)
+  await agent('n1', (await createToken('--ephemeral')).token)
 })
 
 test('a removed ephemeral agent joins again with the renewed token in its file', async t => {
@@ -61,14 +59,13 @@ test('a removed ephemeral agent joins again with the renewed token in its file',
 })
 
 test('if the node name is taken, an ephemeral agent waits and an ordinary agent exits', async t => {
-  const { agent, konor, createToken } = await prepare(t)
+  const { agent, unlinkedAgent, konor, createToken } = await prepare(t)
   const { token } = await createToken('--ephemeral')
   const killed = await agent('pod-0', token)
-  await killed.waitForOutput(WELCOMED)
   await killed.kill()
-  const ordinary = await agent('other', (await createToken()).token, ['--name', 'pod-0'])
+  const ordinary = await unlinkedAgent('other', (await createToken()).token, ['--name', 'pod-0'])
   t.not((await ordinary.exited).code, 0)
-  const next = await agent('next', token, ['--name', 'pod-0'])
+  const next = await unlinkedAgent('next', token, ['--name', 'pod-0'])
   await next.waitForOutput(/waiting until central removes that node/)
   await konor(['node', 'remove', 'pod-0'])
   await next.waitForOutput(WELCOMED)
@@ -76,7 +73,7 @@ test('if the node name is taken, an ephemeral agent waits and an ordinary agent 
 })
 
 test('an agent that is unknown to central is not ready', async t => {
-  const { agent, konor, createToken } = await prepare(t)
+  const { agent, unlinkedAgent, konor, createToken } = await prepare(t)
   const { token, err } = await createToken()
   t.regex(err, /warning: the token contains the address 127\.0\.0\.1:/)
   const metrics = `127.0.0.1:${await freePort()}`
@@ -85,7 +82,9 @@ test('an agent that is unknown to central is not ready', async t => {
   await pollUntil('the agent is ready', async () => (await readiness()).ok)
   await first.stop()
   await konor(['node', 'remove', 'n1'])
-  await (await agent('n1', token, ['--metrics', metrics])).waitForOutput(/central does not know this node/)
+  await (
+    await unlinkedAgent('n1', token, ['--metrics', metrics])
+  ).waitForOutput(/central does not know this node/)
   const answer = await readiness()
   t.is(answer.status, 503)
   t.regex(await answer.text(), /rejoin with a new token/)

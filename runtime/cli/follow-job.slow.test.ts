@@ -5,7 +5,7 @@ import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 
 test('a kill switch that one node rejects arrives after the printed drain', async t => {
-  const { up, agent, konor, home } = await startCluster(t)
+  const { up, agent, konor, home, untilProcesses } = await startCluster(t)
   const run = (command: string) => konor(command.split(' '))
   await up()
   await run('apply -f payments.yaml --wait')
@@ -15,11 +15,7 @@ test('a kill switch that one node rejects arrives after the printed drain', asyn
     const options = { group: 'payments', process: 'app', socket: join(home, `${node}.sock`) }
     const program = await pollUntil('the node has values', () => connect(options))
     t.teardown(() => program.close())
-    // An agent reports a new process within a second. Until then, the quorum does not include its node.
-    await pollUntil('central lists the process', async () => {
-      const { processes } = JSON.parse((await run(`describe node ${node} -o json`)).out)
-      return processes[0]?.revision === 1
-    })
+    await untilProcesses('payments', [node])
     return program
   }
   const [current, older] = await Promise.all([start('n1'), start('n2')])

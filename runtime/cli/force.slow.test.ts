@@ -23,9 +23,7 @@ async function startShop(t: ExecutionContext) {
     (await central.root('GET', 'groups/shop/nodes')).body.items
   const startProcess = async () => {
     const { token } = (await central.root('POST', 'tokens', { labels: { role: 'web' } })).body
-    const client = await joinNode(t, 'shop', { name: 'web-1', tokens: [token] })
-    await pollUntil('central knows the process', async () => (await members())[0]?.processes.length === 1)
-    return client
+    return joinNode(t, central.root, 'shop', { name: 'web-1', tokens: [token] })
   }
   return { ...central, konor, apply, members, startProcess }
 }

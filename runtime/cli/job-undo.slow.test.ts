@@ -124,7 +124,7 @@ test('the end of an ID names a job, and config get takes a key as config set doe
 test('the result of a mitigation and the status of its group name a node without the values', async t => {
   const { root, konor } = await startShop(t)
   const { token } = (await root('POST', 'groups/shop/tokens', {})).body
-  const client = await joinNode(t, 'shop', { name: 'n1', tokens: [token] })
+  const client = await joinNode(t, root, 'shop', { name: 'n1', tokens: [token] })
   client.onChange(({ previous }) => {
     if (previous.values['pool'] === 5) throw new Error('too large')
   })
@@ -155,7 +155,7 @@ test('the result of a mitigation and the status of its group name a node without
 test('--wait succeeds for a delivered kill switch, and names the node that is still broken', async t => {
   const { root, konor } = await startShop(t)
   const { token } = (await root('POST', 'groups/shop/tokens', {})).body
-  const client = await joinNode(t, 'shop', { name: 'n1', tokens: [token] })
+  const client = await joinNode(t, root, 'shop', { name: 'n1', tokens: [token] })
   client.reportHealth(false, 'the database is down')
   await pollUntil(
     'central knows the fault',

@@ -10,7 +10,7 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 test('an agent that cannot join reports why to its processes and operator, and a valid token fixes it', async t => {
-  const { home, up, agent, konor } = await startCluster(t)
+  const { home, up, agent, unlinkedAgent, konor } = await startCluster(t)
   await up()
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
   const token = (await konor(['token', 'create', 'payments', '--uses', '1'])).out.trim()
@@ -18,7 +18,7 @@ test('an agent that cannot join reports why to its processes and operator, and a
   const foreign = encodeToken({ ...decodeToken(token), cluster: 'elsewhere', key: publicKey })
   const socket = join(home, 'n1.sock')
 
-  const mistaken = await agent('n1', foreign)
+  const mistaken = await unlinkedAgent('n1', foreign)
   await pollUntil('its log names the cause', () => mistaken.stderr.includes('belongs to another cluster'))
   const why = /the agent has not connected to central yet: the token is for cluster elsewhere/
   t.regex((await konor(['read', 'payments', '--socket', socket])).err, why)
@@ -32,8 +32,7 @@ test('an agent that cannot join reports why to its processes and operator, and a
   await pollUntil('konor run reports the same', () => why.test(run.stderr))
   await mistaken.stop()
 
-  const joined = await agent('n1', `"${token.slice(0, 76)}\r\n${token.slice(76)}"`)
-  await pollUntil('it has joined', () => joined.stderr.includes('central welcomed this node'))
+  await agent('n1', `"${token.slice(0, 76)}\r\n${token.slice(76)}"`)
 
   const second = ['agent', '--data', 'n2', '--name', 'n2', '--socket', join(home, 'n2.sock')]
   const late = await konor(second, { env: { KONOR_TOKEN: `'${token}'` } })

@@ -26,7 +26,7 @@ async function startShop(t: ExecutionContext, chromium: string, policy: string) 
   )
   const { token } = (await root('POST', 'groups/shop/tokens', {})).body
   // The SDK would otherwise count the requests of central, which runs in the same process.
-  const app = await joinNode(t, 'shop', { name: 'n1', tokens: [token] }, { countRequests: false })
+  const app = await joinNode(t, root, 'shop', { name: 'n1', tokens: [token] }, { countRequests: false })
   const { key } = (await root('POST', 'keys', { name: 'ana', teams: ['shop'] })).body
   const browser = await openBrowser(t, chromium)
   const person = await InspectorUser.signIn(browser, { control: { url, apiKey: () => key } })

@@ -3,7 +3,6 @@ import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import type { AlertView } from '../../runtime/core/contract/analytics-views.ts'
-import type { GroupNodeView } from '../../runtime/core/contract/views.ts'
 import { manifests } from '../kit/central.test.kit.ts'
 import type { ChildProgram } from '../kit/child-program.test.kit.ts'
 import { startCluster } from '../kit/cluster.test.kit.ts'
@@ -25,7 +24,7 @@ exit 1`
 
 async function startPlatform(t: ExecutionContext, keepsDisks: boolean) {
   t.timeout(10 * 60_000)
-  const { home, up, konor, call } = await startCluster(t)
+  const { home, up, konor, call, untilProcesses } = await startCluster(t)
   await up()
   writeFileSync(join(home, 'database'), '')
   const input = manifests(
@@ -69,20 +68,7 @@ async function startPlatform(t: ExecutionContext, keepsDisks: boolean) {
     pollUntil(`all containers run ${mode}`, () => SLOTS.every(slot => modes.get(slot) === mode), WAIT)
   for (const slot of SLOTS) start(slot)
   await allRun('first')
-  // A program prints its mode before central learns of it. A wave selects its nodes by their reports.
-  await pollUntil(
-    'central knows every process',
-    async () => {
-      const { items } = (await (await call('/api/v1/groups/shop/nodes')).json()) as {
-        items: readonly GroupNodeView[]
-      }
-      const running = items.filter(({ processes }) =>
-        processes.some(one => one.state === 'running' && one.revision),
-      )
-      return running.length === SLOTS.length
-    },
-    WAIT,
-  )
+  await untilProcesses('shop', SLOTS.length, WAIT)
   const pages = async () => {
     const { items } = (await (await call('/api/v1/alerts?state=raised')).json()) as {
       items: readonly AlertView[]

@@ -13,12 +13,12 @@ const declared = (limit: number, policy: string): string =>
 
 test('guarded-strict commits on nodes without a zone, and only waves that a user wrote cause a warning', async t => {
   t.timeout(180_000)
-  const { root } = await startTestCentral(t)
+  const { root, untilNoJobRuns } = await startTestCentral(t)
   const committed = async (): Promise<number> => (await root('GET', 'groups/shop')).body.committed?.revision
   await root('POST', 'apply', declared(0, 'quick'))
-  await pollUntil('the group starts', committed)
+  await untilNoJobRuns()
   const { token } = (await root('POST', 'groups/shop/tokens', { uses: 2 })).body
-  for (const name of ['n1', 'n2']) await joinNode(t, 'shop', { name, tokens: [token] })
+  for (const name of ['n1', 'n2']) await joinNode(t, root, 'shop', { name, tokens: [token] })
 
   const waveWarnings = async (policy: string): Promise<readonly string[]> => {
     const { warnings = [] } = (await root('POST', 'diff', declared(1, policy))).body

@@ -1,9 +1,6 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import test from 'ava'
 import { joinNode, manifests, startTestCentral } from '../kit/central.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
-
-const TIMER_HOLD_MS = 25_000
 
 const NODES = {
   primary: { zone: 'a', role: 'primary' },
@@ -20,14 +17,13 @@ const declared = (limit: number, waves: string): string =>
 
 test('real agents get a change one zone at a time, and then replica by replica', async t => {
   t.timeout(180_000)
-  const { root } = await startTestCentral(t)
-  const startedMs = performance.now()
+  const { root, untilNoJobRuns } = await startTestCentral(t)
   await root('POST', 'apply', declared(0, '[1]'))
-  await pollUntil('the group starts', async () => (await root('GET', 'groups/db')).body.committed?.revision)
+  await untilNoJobRuns()
   const order: string[] = []
   for (const [name, labels] of Object.entries(NODES)) {
     const { token } = (await root('POST', 'groups/db/tokens', { uses: 1 })).body
-    const client = await joinNode(t, 'db', { name, labels, tokens: [token] })
+    const client = await joinNode(t, root, 'db', { name, labels, tokens: [token] })
     client.onChange(({ next }) => {
       if (next.values['limit'] !== 0) order.push(name)
     })
@@ -44,8 +40,6 @@ test('real agents get a change one zone at a time, and then replica by replica',
     })
     return body.waves.map((wave: { target: string; nodes: number }) => `${wave.target}: ${wave.nodes}`)
   }
-  // No bake ends while a new central holds its timers. That must not use up the first rollout's time.
-  await sleep(Math.max(0, TIMER_HOLD_MS - (performance.now() - startedMs)))
   t.deepEqual(await rollOut(1, '[{ each: zone }]'), ['zone=a: 1', 'zone=b: 1', 'zone=c: 1'])
   t.deepEqual(order.splice(0), ['primary', 'r2', 'r1'])
 

@@ -14,6 +14,7 @@ import { silentLogger } from '../../runtime/lib/ports/logger.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
 import { REGISTRY, KINDS_URL } from '../../runtime/modules.ts'
+import { type Barriers, barriersOf } from './barriers.test.kit.ts'
 import { pollUntil } from './poll-until.test.kit.ts'
 import { type RunOptions, runKonor } from './spawn-konor.test.kit.ts'
 import type { TeardownContext } from './teardown-context.test.kit.ts'
@@ -83,6 +84,7 @@ export async function startTestCentral(t: TeardownContext, more: Partial<Central
   const close = (): Promise<void> => running.close()
   return {
     ...rawCalls(url, rootKey),
+    ...barriersWith(root),
     root,
     rootKey,
     person,
@@ -92,6 +94,10 @@ export async function startTestCentral(t: TeardownContext, more: Partial<Central
     adminKeyFile,
     close,
   }
+}
+
+function barriersWith(root: ApiCall): Barriers {
+  return barriersOf(async path => (await root('GET', path)).body)
 }
 
 export type TestCentral = Awaited<ReturnType<typeof startTestCentral>>
@@ -159,11 +165,12 @@ export function fakeCentrals(leaderUrl?: string): Centrals {
   }
 }
 
-/** Joins a real agent to a central, and returns a process that is connected to `group` on it. */
+/** Joins a real agent to a central, and returns a process of `group` on it as soon as central knows that process. */
 export async function joinNode(
   t: TeardownContext,
+  root: ApiCall,
   group: string,
-  node: Pick<AgentOptions, 'name' | 'tokens' | 'apps' | 'labels'>,
+  node: { readonly name: string } & Pick<AgentOptions, 'tokens' | 'apps' | 'labels'>,
   more: Pick<ConnectOptions, 'countRequests'> = {},
 ) {
   const dataDir = tempDir(t)
@@ -176,9 +183,9 @@ export async function joinNode(
   })
   t.teardown(() => agent.stop())
   const options = { group, process: 'app', socket: agent.socketPath, ...more }
-  // The other tests of a file start their programs at the same time, so this join may be scheduled last.
-  const client = await pollUntil('the agent serves the group', () => connect(options), { timeoutMs: 150_000 })
+  const client = await pollUntil('the agent serves the group', () => connect(options))
   t.teardown(() => client.close())
+  await barriersWith(root).untilProcesses(group, [node.name])
   return client
 }
 

@@ -2,6 +2,7 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { barriersOf } from './barriers.test.kit.ts'
 import type { ChildProgram } from './child-program.test.kit.ts'
 import { freePort } from './free-port.test.kit.ts'
 import { KONOR_MAIN, spawnKonor, type RunResult, runKonor, type RunOptions } from './spawn-konor.test.kit.ts'
@@ -57,8 +58,8 @@ export async function startCluster(t: TeardownContext) {
   const key = (data = 'central'): string => readFileSync(resolve(home, data, 'admin.key'), 'utf8').trim()
   const konor = (args: readonly string[], options: RunOptions = {}): Promise<RunResult> =>
     runKonor(home, args, { ...options, env: { KONOR_URL: url, KONOR_API_KEY: key(), ...options.env } })
-  /** Resolves when the socket is up, which may be before the agent has joined. */
-  const agent = async (
+  /** Resolves when the socket is up. Use it for an agent that central cannot reach, or will refuse. */
+  const unlinkedAgent = async (
     name: string,
     token?: string,
     flags: readonly string[] = [],
@@ -68,6 +69,12 @@ export async function startCluster(t: TeardownContext) {
     const tokens = token === undefined ? [] : ['--token', token]
     const started = spawnKonor(t, ['agent', ...own, ...tokens, ...flags, '-o', 'jsonl'], { cwd: home, main })
     await started.waitForOutput(/"socketPath"/)
+    return started
+  }
+  /** Resolves when the agent has joined, and central has welcomed it. */
+  const agent: typeof unlinkedAgent = async (...args) => {
+    const started = await unlinkedAgent(...args)
+    await started.waitForOutput(/central welcomed this node/)
     return started
   }
   /** Starts an agent with engines, and resolves when central can assign work to it. */
@@ -90,5 +97,6 @@ export async function startCluster(t: TeardownContext) {
     init: RequestInit & { headers?: Record<string, string> } = {},
   ): Promise<Response> =>
     fetch(`${url}${path}`, { ...init, headers: { 'x-api-key': key(), ...init.headers } })
-  return { home, url, up, agent, runner, konor, call, key, journalOf, restore }
+  const barriers = barriersOf(async path => (await call(`/api/v1/${path}`)).json())
+  return { home, url, up, agent, unlinkedAgent, runner, konor, call, key, journalOf, restore, ...barriers }
 }

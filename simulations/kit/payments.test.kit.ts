@@ -24,7 +24,7 @@ export async function declarePayments({ root }: TestCentral): Promise<void> {
 export async function runPayments(t: TeardownContext, central: TestCentral) {
   await declarePayments(central)
   const { token } = (await central.root('POST', 'groups/payments/tokens', {})).body
-  const client = await joinNode(t, 'payments', { name: 'n1', tokens: [token] })
+  const client = await joinNode(t, central.root, 'payments', { name: 'n1', tokens: [token] })
   const rejection = { reject: 'not a number' }
   let decide: (verdict: typeof rejection | undefined) => void
   const held = new Promise<typeof rejection | undefined>(resolve => (decide = resolve))

@@ -20,14 +20,14 @@ function until(agent: ChildProgram, pattern: RegExp): Promise<JoinStatus> {
 }
 
 test("install reads from a real agent's log whether it joined, was rejected, exited or lost central", async t => {
-  const { home, up, agent, konor } = await startCluster(t)
+  const { home, up, agent, unlinkedAgent, konor } = await startCluster(t)
   const central = await up()
   await konor(['apply', '-f', 'payments.yaml', '--wait'])
   const token = (await konor(['token', 'create', 'payments'])).out.trim()
 
   const first = await agent('n1', token)
   t.like(await until(first, /"joined"/), { state: 'joined', node: 'n1' })
-  t.like(await until(await agent('n2', token), /rejected the token: \w/), { state: 'failed' })
+  t.like(await until(await unlinkedAgent('n2', token), /rejected the token: \w/), { state: 'failed' })
   const without = spawnKonor(t, ['agent', '--data', 'n3', '--socket', 'n3.sock'], { cwd: home })
   t.like(await until(without, /KONOR_AGENT_NOT_JOINED/), { state: 'failed' })
 

@@ -70,7 +70,7 @@ export async function markedCluster(t: ExecutionContext, mode: Mode) {
 
   const binds = { group: BANK.group, labels: { role: NAMED }, namespace }
   const token = (await bank('POST', 'tokens', binds, withMessage('token'))).body
-  await startRejectingProcess(t, token.token)
+  await startRejectingProcess(t, root, token.token)
   const set = (value: unknown, what: string) =>
     central.withKey(keys.bank)('PUT', `config${BANK.set}/limit`, { value }, withMessage(what))
   await set(2, 'change')
@@ -130,10 +130,10 @@ function declarations(sourceDirectory: string, namespace: string | undefined): s
 }
 
 /** Starts a bank node with an application, and a process that quotes the value that it rejects. */
-async function startRejectingProcess(t: ExecutionContext, token: string): Promise<void> {
+async function startRejectingProcess(t: ExecutionContext, root: ApiCall, token: string): Promise<void> {
   const commit = 'a'.repeat(40)
   const app = { name: BANK.app, state: 'healthy', wanted: commit, applied: commit, services: [] } as const
-  const client = await joinNode(t, BANK.group, {
+  const client = await joinNode(t, root, BANK.group, {
     name: BANK.node,
     tokens: [token],
     apps: {

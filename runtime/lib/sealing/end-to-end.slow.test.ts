@@ -32,7 +32,7 @@ spec: { sets: [/shop], policy: eventual }
 const PROGRAM = 'console.log("has", process.env.PASSWORD); setInterval(() => {}, 1000)'
 
 test('a sealed value reaches processes with or without central, and appears in no file or log', async t => {
-  const { home, up, agent, konor } = await startCluster(t)
+  const { home, up, agent, unlinkedAgent, konor } = await startCluster(t)
   const central = await up('central', ['--log-level', 'debug'])
   // The files of the user and the process may hold the plaintext.
   const own = join(home, 'own')
@@ -90,7 +90,7 @@ test('a sealed value reaches processes with or without central, and appears in n
 
   await central.stop()
   await node.stop()
-  const alone = await agent('n1', undefined, flags)
+  const alone = await unlinkedAgent('n1', undefined, flags)
   await pollUntil('the node serves it without central', async () => {
     const { out } = await konor(['read', 'shop', 'password', ...socket])
     return out === `${SECRET}-2\n`

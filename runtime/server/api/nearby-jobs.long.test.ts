@@ -19,7 +19,7 @@ test("under strict access, a failing group names only the reader's nearby jobs",
     },
   )
   const { token } = (await root.ask('POST', 'groups/web/tokens', {})).body
-  const client = await joinNode(t, 'web', { name: 'n1', tokens: [token] })
+  const client = await joinNode(t, root.ask, 'web', { name: 'n1', tokens: [token] })
   const changes = [groupOf('web', 'shop', 2), groupOf('cart', 'shop', 1), groupOf('prices', 'mill', 1)]
   const ids: string[] = []
   for (const lines of changes) ids.push((await root.apply(...lines)).body.id)

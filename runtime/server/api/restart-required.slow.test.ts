@@ -7,7 +7,7 @@ test('the job and the node list a key that needs a restart, only for readers of 
   await apply('ConfigSet /shop { entries: { db-url: a } }', 'Group shop { sets: [/shop], policy: eventual }')
   await apply('Team leads { members: [ana] }', 'Namespace /shop { approvals: 0, roles: { viewer: [leads] } }')
   const { token } = (await root('POST', 'groups/shop/tokens', {})).body
-  const client = await joinNode(t, 'shop', { name: 'n1', tokens: [token] })
+  const client = await joinNode(t, root, 'shop', { name: 'n1', tokens: [token] })
   client.onChange(change => change.requireRestart('db-url'))
   const { body: job } = await apply('ConfigSet /shop { entries: { db-url: b, pool: 2 } }')
   t.deepEqual(job.groups[0].restartRequired, ['db-url'])

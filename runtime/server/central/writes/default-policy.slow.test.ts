@@ -15,7 +15,7 @@ test('a new service starts on every node, and its next change has waves', async 
     )
   await declare('base', 1)
   const { token } = (await root('POST', 'tokens', { labels: { role: 'web' }, uses: 3 })).body
-  for (const name of ['a', 'b', 'c']) await joinNode(t, 'base', { name, tokens: [token] })
+  for (const name of ['a', 'b', 'c']) await joinNode(t, root, 'base', { name, tokens: [token] })
   const wavesOf = (revision: number) =>
     pollUntil(`revision ${revision} rolls out`, async () => {
       const { rollout } = (await root('GET', 'groups/shop')).body
