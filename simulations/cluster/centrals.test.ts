@@ -47,7 +47,7 @@ function cutAll(cluster: Cluster): void {
     )
 }
 
-const CALLER = { ...adminCaller('one'), idempotencyKey: 'one', requestDigest: digestOf('one') }
+const CALLER = { ...adminCaller('admin'), idempotencyKey: 'one', requestDigest: digestOf('one') }
 const write: Work<unknown> = control =>
   control.changeEntries({ path: '/web', set: { a: 1 }, remove: [] }, CALLER)
 
@@ -83,7 +83,8 @@ test('a leader that no central reaches hands over once, and the change rolls out
 
 test('if no central reaches another, the leader stays, and a forwarded write ends in time', async t => {
   const { cluster, leader, ask } = await startThree('all cut')
-  t.is(await ask(control => control.freeze(adminCaller('opens a connection'))), 'done')
+  // This request opens the follower's connection to the leader.
+  t.is(await ask(control => control.freeze(adminCaller('admin'))), 'done')
   cutAll(cluster)
   const beganMs = cluster.world.nowMs
   t.is(await ask(write), 'KONOR_ENGINE_UNDECIDED')

@@ -29,7 +29,7 @@ async function oneRollout(seed: string): Promise<Cluster> {
   await beginning
   await world.run(10_000)
   const change = { path: '/web', set: { limit: 7 }, remove: [] }
-  const job = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('one')))
+  const job = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('admin')))
   await world.run(60_000)
   const { id } = await job
   await world.run(1)

@@ -122,6 +122,13 @@ export class Cluster {
     if (this.topology.teams !== undefined) await this.#declareTeams()
   }
 
+  /** Creates an operator's key for each of these users, except for `admin` and the members of teams. */
+  async addOperators(users: readonly string[]): Promise<void> {
+    const known = new Set(['admin', ...Object.values(USERS).map(({ name }) => name)])
+    for (const name of new Set(users).difference(known))
+      await this.requestWithRetry(control => control.createApiKey({ name, operator: true }, caller(name)))
+  }
+
   async #declareTeams(): Promise<void> {
     for (const { name, team } of Object.values(USERS))
       await this.requestWithRetry(control => control.createApiKey({ name, teams: [team] }, caller(name)))

@@ -56,7 +56,7 @@ test('central rejects an agent on a copied data directory, and the original is u
     t.like(known, { status: 'alive', address }, `${observer} knows where the node is`)
   }
   const change = { path: '/web', set: { limit: 7 }, remove: [] }
-  const job = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('one')))
+  const job = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('admin')))
   await world.run(30_000)
   t.is(central.control?.job((await job).id).state, 'succeeded')
   for (const { snapshot } of processes.values()) t.like(snapshot, { values: { limit: 7 }, stale: false })

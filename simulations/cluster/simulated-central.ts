@@ -262,7 +262,6 @@ export class SimulatedCentral {
       registry: REGISTRY,
       keys,
       apiKey: API_KEY,
-      closesAccess: false,
       transport: createSimulatedTransport(this.#network, program),
       link: `${this.machine.name}:${LINK_PORT}`,
       ...(advertise === undefined ? {} : { advertise: `${advertise}:${LINK_PORT}` }),
@@ -315,7 +314,7 @@ export class SimulatedCentral {
   }
 }
 
-/** Returns a caller with all permissions. */
+/** Returns a caller with all scopes. `admin` is the root key. Any other name needs a key with the necessary rights. */
 export function adminCaller(name: string): Caller {
   return { principal: `key/${name}`, scopes: ['admin'] }
 }

@@ -140,7 +140,7 @@ export class DrillRunner {
     }
     await this.#until(() => values.every(value => this.#hasEnded(value)), observedMs)
     for (const value of values) value.untilMs = world.nowMs
-    await this.#admins.run({ ...drillWrite(`${id}-fix`), by: 'on-call' })
+    await this.#admins.run(drillWrite(`${id}-fix`))
   }
 
   async #write(id: string, harm?: Harm): Promise<DrillValue> {

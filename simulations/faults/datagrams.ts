@@ -86,7 +86,7 @@ export const DATAGRAM_FAULTS: FaultDefinitions<{
     inject({ cluster: { admin, central, world }, recordInstant }) {
       recordInstant()
       central
-        .request(admin, control => control.rotateGossipKey(adminCaller('rotation')))
+        .request(admin, control => control.rotateGossipKey(adminCaller('admin')))
         .then(
           () => world.record('admin', 'started to rotate the gossip key'),
           (error: unknown) => world.record('admin', `could not rotate the gossip key: ${String(error)}`),

@@ -111,7 +111,7 @@ export const LEADER_FAULTS: FaultDefinitions<{
     describe: ({ to }) => `an admin asks the leader to hand over to ${to ?? 'another central'}`,
     inject({ cluster: { central, admin, world }, id, recordLasting }, { to }) {
       recordLasting(HAND_OVER_MS, () => {})
-      const caller = { ...adminCaller('hand-over'), idempotencyKey: id, requestDigest: digestOf(id) }
+      const caller = { ...adminCaller('admin'), idempotencyKey: id, requestDigest: digestOf(id) }
       central
         .request(admin, handOver(caller, to ?? undefined))
         .catch((error: unknown) => world.record('admin', `${id} was rejected: ${String(error)}`))

@@ -69,14 +69,14 @@ export const LINK_FAULTS: FaultDefinitions<{
     draw: draw => ({ machine: draw.node().name, forMs: draw.exponentialMs(8_000) }),
     describe: ({ machine, forMs }) =>
       `bundles reach ${machine} with a flipped bit for ${seconds(forMs)}, then admins retry`,
-    inject({ cluster, id, recordLasting }, { machine, forMs }) {
+    inject({ cluster, recordLasting }, { machine, forMs }) {
       const { corrupters } = cluster.network.linkFaults
       corrupters.set(machine, corrupt)
       recordLasting(forMs, () => {
         corrupters.delete(machine)
         for (const { name } of cluster.topology.groups)
           cluster.central
-            .request(cluster.admin, control => control.rollout(name, 'retry', adminCaller(id)))
+            .request(cluster.admin, control => control.rollout(name, 'retry', adminCaller('admin')))
             .catch((error: unknown) =>
               cluster.world.record('admin', `retry of ${name} was rejected: ${String(error)}`),
             )

@@ -40,7 +40,7 @@ async function past(policy: GroupPlan['policy'], before?: (cluster: Cluster) => 
   await world.run(30_000)
   if (files !== undefined) files.conditions.syncMs = 30_000
   const change = { path: '/web', set: { limit: 7 }, remove: [] }
-  const accepted = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('alice')))
+  const accepted = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('admin')))
   await world.run(200)
   const { id } = await accepted
   return { cluster, job: id, journal: new MemoryJournal({ disk: central.store.disk }) }
@@ -79,11 +79,21 @@ test.serial('an offline node stays offline, so `strong` rolls back after its sta
   t.true(virtualMs > 290_000)
 })
 
+test.serial('a fork of a frozen cluster is thawed, also under strict access', async t => {
+  const { journal, job } = await past(EVENTUAL, cluster => {
+    void cluster.requestWithRetry(control => control.freeze(adminCaller('admin')))
+  })
+  const origin = await originAt(journal, journal.disk.records.length)
+  const { open, violations } = await continueFrom(origin, 1, 'none')
+  t.deepEqual(violations, [])
+  t.like(open, [{ id: job, state: 'succeeded' }])
+})
+
 test.serial('a job that waits for a promotion is not lost, and neither is the job behind it', async t => {
   const waves = { waves: [1, '100%'], bake: '5s', promote: 'manual' as const }
   const { journal, cluster, job } = await past({ uses: 'gradual', with: waves })
   const change = { path: '/web', set: { color: 'red' }, remove: [] }
-  const queued = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('bob')))
+  const queued = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('admin')))
   await cluster.world.run(20_000)
   const { id } = await queued
   const origin = await originAt(journal, journal.disk.records.length)

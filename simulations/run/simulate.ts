@@ -1,5 +1,4 @@
 import type { GroupView, JobView } from '../../runtime/core/contract/views.ts'
-import type { Caller } from '../../runtime/core/contract/caller.ts'
 import { hasLostNodes } from '../../runtime/core/contract/cause.ts'
 import type { Control } from '../../runtime/core/contract/control.ts'
 import { exceededLimits } from '../checkers/bounds-and-damage.ts'
@@ -108,7 +107,7 @@ class Simulation {
   readonly #drills: DrillRunner
   readonly #boundaries: BoundaryRunner
   /** Acts after the fault phase. With Namespaces, only the root key may do everything. */
-  readonly #operator: Caller
+  readonly #operator = adminCaller('admin')
   readonly #wire: readonly WireEntry[]
   readonly #states: StateSample[] = []
   /** Violations that were observed during the run. */
@@ -130,7 +129,6 @@ class Simulation {
     this.#onCall = new OnCall(this.#cluster, this.#admins)
     this.#drills = new DrillRunner(this.#cluster, this.#admins, this.#injector)
     this.#boundaries = new BoundaryRunner(this.#cluster, this.#admins)
-    this.#operator = adminCaller(plan.topology.teams === undefined ? 'calm' : 'admin')
     for (const central of this.#cluster.central.all) central.onLeads = () => this.#sampleStates()
   }
 
@@ -202,6 +200,8 @@ class Simulation {
 
   async #runFaultPhase(): Promise<Violation[]> {
     const { stormMs, faults, operations, restMs = 0 } = this.#plan
+    // A plan that names its own admins starts with a rest, during which they get their keys.
+    void this.#cluster.addOperators(operations.flatMap(({ by }) => by ?? []))
     await this.#world.run(restMs)
     this.#faultPhaseAtMs = this.#world.nowMs
     this.#injector.schedule(faults)

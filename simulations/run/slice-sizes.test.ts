@@ -16,7 +16,7 @@ async function journalOrder(sliceSizeMax: number): Promise<readonly string[]> {
   void cluster.bootstrap()
   await world.run(10_000)
   const central = cluster.central.leading?.composed
-  const caller = { ...adminCaller('one'), message: 'a test' }
+  const caller = { ...adminCaller('admin'), message: 'a test' }
   const accepted: { readonly key: string; readonly seq: number }[] = []
   for (const key of ['ordinary', 'urgent']) {
     const change = { path: topology.groups[0]?.sets[0] ?? '', set: { [key]: 1 }, remove: [] }
