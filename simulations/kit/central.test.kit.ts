@@ -43,8 +43,8 @@ export const WORLD = {
 }
 
 /**
- * Starts a central on ephemeral ports and stops it when the test ends. `root` calls it with the root key. Its keys are
- * exempt from strict access, unless `more` has `closesAccess` or `access`.
+ * Starts a central on ephemeral ports and stops it when the test ends. `root` calls it with the root key. Access is
+ * strict, so any other key needs a role or must be an operator's.
  */
 export async function startTestCentral(t: TeardownContext, more: Partial<CentralOptions> = {}) {
   const running = await startCentral({
@@ -54,7 +54,6 @@ export async function startTestCentral(t: TeardownContext, more: Partial<Central
     dataDir: join(tempDir(t), 'data'),
     http: '127.0.0.1:0',
     link: '127.0.0.1:0',
-    closesAccess: false,
     ...more,
   })
   t.teardown(() => running.close())

@@ -64,7 +64,8 @@ test('the audit log of a Namespace shows old and new values, the caller and the 
   })
   t.like(created, { action: 'config.created', change: { previousVersion: 0, newVersion: 1 } })
   t.true(several.raftIndex > one.raftIndex)
-  t.is((await ana('GET', 'admin/audit/elsewhere')).body['items'].length, 0)
+  t.is((await ana('GET', 'admin/audit/shop/elsewhere')).body['items'].length, 0)
+  t.is((await ana('GET', 'admin/audit/elsewhere')).status, 403)
 
   const status = (await root('GET', 'admin/status')).body
   t.like(status, { status: 'healthy', leader: { role: 'leading' }, raftTerm: 1, frozen: false })
@@ -77,8 +78,8 @@ test('the audit log has no values for compacted versions', async t => {
   t.deepEqual(await changedValues({ path }, { path: '/app', before: 1, after: 2, digest: 'aa' }), {})
 })
 
-test('deleting the only Namespace that protects a path requires force', async t => {
-  const { root } = await startTestCentral(t)
+test('deleting the only Namespace that protects a path from exempt keys requires force', async t => {
+  const { root } = await startTestCentral(t, { closesAccess: false })
   const declared = await root(
     'POST',
     'apply',

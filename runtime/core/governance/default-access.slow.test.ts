@@ -32,7 +32,7 @@ async function start(t: ExecutionContext, closesAccess: boolean) {
       runKonor(dataDir, line.split(' '), { env: { KONOR_URL: central.url, KONOR_API_KEY: key } }),
     async restart(more: Partial<CentralOptions> = {}): Promise<void> {
       await central.close()
-      central = await startTestCentral(t, { dataDir, closesAccess: true, ...more })
+      central = await startTestCentral(t, { dataDir, ...more })
     },
     stateOf: async (token: string) =>
       (await central.root('GET', 'tokens')).body.items.find(({ id }: { id: string }) => id === token).state,

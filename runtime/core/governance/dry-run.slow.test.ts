@@ -64,7 +64,7 @@ const REFUSED: readonly (readonly [who: string, what: string, code: string, ...l
     'ana',
     'a policy that a group of others uses',
     'KONOR_ENGINE_DENIED',
-    'Policy late { uses: eventual, with: { floor: 2 } }',
+    'Policy late@/open { uses: eventual, with: { floor: 2 } }',
   ],
   [
     'ana',
@@ -92,7 +92,7 @@ test('dry run, diff and plan fail with the same error as the apply', async t => 
       'Namespace /open { approvals: 0, schema: /rules, roles: { viewer: [everyone], editor: [devs] } }',
       'Namespace /agreed { approvals: 1, roles: { editor: [devs] } }',
       'Namespace /closed { roles: { viewer: [leads] } }',
-      'Policy late { uses: eventual, with: { floor: 1 } }',
+      'Policy late@/open { uses: eventual, with: { floor: 1 } }',
       'Group web { sets: [/open, /closed], policy: late }',
     ),
     { prefer: 'wait=5' },

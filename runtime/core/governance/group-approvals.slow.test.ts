@@ -1,5 +1,5 @@
 import test from 'ava'
-import { DENIED, type Member, NEEDS_REQUEST, outcome, twoTeams } from './two-teams.test.kit.ts'
+import { DENIED, type Member, NEEDS_REQUEST, outcome, rolesOf, twoTeams } from './two-teams.test.kit.ts'
 import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 
 const LEDGER = [
@@ -10,11 +10,15 @@ const LEDGER = [
   'Group ledger { sets: [/common, /bank/app], policy: careful }',
 ]
 
+/** Gives the bank roles at paths that need no approvals of their own. */
+const unprotected = (...paths: readonly string[]): string[] =>
+  paths.map(path => `Namespace ${path} { approvals: 0, ${rolesOf('bank')} }`)
+
 const step = (who: Member, id: string, name: string, body = {}) =>
   who.ask('POST', `requests/${id}/${name}`, body, { prefer: 'wait=30' })
 
 test('every change to what a protected group runs must go through a change request', async t => {
-  const { bank } = await twoTeams(t, LEDGER)
+  const { bank } = await twoTeams(t, [...LEDGER, ...unprotected('/common', '/scratch')])
   for (const line of [
     'ConfigSet /common { entries: { region: us } }',
     'Policy careful { uses: gradual, with: { waves: [100%], bake: 1s } }',
@@ -103,6 +107,7 @@ test('an undo skips a protected group whose removed layer has changed, restores 
   const { bank } = await twoTeams(t, [
     ...['/bank/app', '/ledger', '/cards'].map(path => `ConfigSet ${path} { entries: { limit: 1 } }`),
     ...groups(name => `, /${name}`),
+    ...unprotected('/ledger', '/cards'),
   ])
   const { ask } = bank.publisher
   const wait = { prefer: 'wait=30' }

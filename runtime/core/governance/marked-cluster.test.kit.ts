@@ -48,7 +48,7 @@ export async function markedCluster(t: ExecutionContext, mode: Mode) {
   const earlier = await startTestCentral(t, { dataDir, closesAccess: mode === 'strict' })
   const bankKey = (await earlier.root('POST', 'keys', { name: BANK.apiKey, teams: [BANK.team] })).body.key
   if (mode === 'upgraded') await earlier.close()
-  const central = mode === 'upgraded' ? await startTestCentral(t, { dataDir, closesAccess: true }) : earlier
+  const central = mode === 'upgraded' ? await startTestCentral(t, { dataDir }) : earlier
   const namespace = mode === 'upgraded' ? undefined : BANK.namespace
   const must =
     (ask: ApiCall): ApiCall =>

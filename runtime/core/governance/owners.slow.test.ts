@@ -57,7 +57,11 @@ test("a reference that an operator added survives the team's edits to the docume
 })
 
 test('publishers of the owning Namespace govern its documents, and exports keep the owner', async t => {
-  const { root, shop, bank, nobody } = await twoTeams(t, [...RUNNERS, 'ConfigSet /common { entries: {} }'])
+  const { root, shop, bank, nobody } = await twoTeams(t, [
+    ...RUNNERS,
+    'Namespace /common { approvals: 0, roles: { publisher: [everyone] } }',
+    'ConfigSet /common { entries: {} }',
+  ])
   for (const [route, line, changed] of [
     ['groups/web', 'Group web@/shop { sets: [/common], policy: eventual }', ['eventual', 'strong']],
     ['policies/slow', 'Policy slow@/shop { uses: gradual }', ['gradual', 'canary']],
@@ -95,12 +99,21 @@ test('the approvals of an owning Namespace cover its documents', async t => {
   }
 })
 
-test('an unowned policy belongs to the groups and offers that use it, or else to its author', async t => {
-  const { shop, nobody } = await twoTeams(t, [
-    ...RUNNERS,
-    'Policy waves { uses: gradual }',
-    scriptOffer('db', 'runners: bank-runners', 'owner: bank-admin, upgrade: { policy: waves }'),
-  ])
+const UNOWNED_POLICY = [
+  ...RUNNERS,
+  'Policy waves { uses: gradual }',
+  scriptOffer('db', 'runners: bank-runners', 'owner: bank-admin, upgrade: { policy: waves }'),
+]
+
+test('an unowned policy belongs to the groups and offers that use it, or else to the operators', async t => {
+  const { root, shop } = await twoTeams(t, UNOWNED_POLICY)
+  t.is(outcome(await shop.admin.apply('Policy waves { uses: gradual, with: { bake: 1s } }')), DENIED)
+  t.is(outcome(await shop.admin.apply('Policy spare { uses: gradual }')), DENIED)
+  t.is(outcome(await root.apply('Policy spare { uses: gradual }')), 'ok')
+})
+
+test('among exempt keys, an unowned policy that nothing uses belongs to its author', async t => {
+  const { shop, nobody } = await twoTeams(t, UNOWNED_POLICY, { closesAccess: false })
   t.is(outcome(await shop.admin.apply('Policy waves { uses: gradual, with: { bake: 1s } }')), DENIED)
   t.is(outcome(await shop.editor.apply('Policy spare { uses: gradual }')), 'ok')
   t.is(outcome(await nobody.apply('Policy spare { uses: gradual }')), 'ok')

@@ -1,4 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
+import type { CentralOptions } from '../../server/central/start-central.ts'
 import {
   type TestResponse,
   manifests,
@@ -15,8 +16,8 @@ function checksIn({ body }: TestResponse): readonly string[] {
     .sort()
 }
 
-async function start(t: ExecutionContext) {
-  const { root, call, person, withNewKey } = await startTestCentral(t)
+async function start(t: ExecutionContext, more: Partial<CentralOptions> = {}) {
+  const { root, call, person, withNewKey } = await startTestCentral(t, more)
   const form = '{ properties: { size: { enum: [small, large] }, count: { type: integer }, peer: {} } }'
   const setUp = manifests(
     'Team a { members: [ana] }',
@@ -97,12 +98,18 @@ test('a team is returned with the roles and quotas that the caller may see', asy
     { path: '/org/a', role: 'editor' },
   ]
   t.like(team, { name: 'a', members: ['ana'], status: { roles } })
-  t.deepEqual((await ben('GET', 'teams/a')).body.status.roles, roles.slice(0, 1))
+  for (const route of ['teams/a', 'teams/a/quotas']) t.is((await ben('GET', route)).status, 404, route)
   t.is((await root('POST', 'apply', team)).status, 202)
   const pathsFor = async (ask: typeof root) =>
     (await ask('GET', 'teams/a/quotas')).body.items.map(({ path }: Record<string, string>) => path)
-  t.deepEqual(await Promise.all([root, ana, ben].map(pathsFor)), [['/org', '/org/a'], ['/org/a'], []])
+  t.deepEqual(await Promise.all([root, ana].map(pathsFor)), [['/org', '/org/a'], ['/org/a']])
   t.is((await root('GET', 'teams/typo/quotas')).status, 404)
+})
+
+test('an exempt key sees another team with only the roles and quotas of its own Namespaces', async t => {
+  const { ben } = await start(t, { closesAccess: false })
+  t.deepEqual((await ben('GET', 'teams/a')).body.status.roles, [{ path: '/b', role: 'viewer' }])
+  t.deepEqual((await ben('GET', 'teams/a/quotas')).body.items, [])
 })
 
 test('a quota error names only the deployments that the caller may see, also for a read-only key', async t => {

@@ -28,9 +28,17 @@ const PLACES = {
   'cut off from it': { at: '/cut', path: '/cut/team/app', isGiven: false },
 }
 
-for (const [place, { at, path, isGiven }] of Object.entries(PLACES)) {
+/** No role allows this under strict access. */
+const FREEZE = 'hold up all rollouts, and let them go'
+
+const CASES = Object.entries(PLACES).flatMap(([place, where]) => [
+  { place, ...where, isStrict: true },
+  { place: `${place}, with exempt keys`, ...where, isStrict: false },
+])
+
+for (const { place, at, path, isGiven, isStrict } of CASES) {
   test(`each role may perform exactly its actions, ${place}`, async t => {
-    const { root, person } = await startTestCentral(t)
+    const { root, person } = await startTestCentral(t, { closesAccess: isStrict })
     const people = new Map<string, ApiCall>()
     for (const role of ROLES) people.set(role, await person(`one-${role}`, `${role}s`))
     const author = await person('author', 'authors')
@@ -99,7 +107,8 @@ for (const [place, { at, path, isGiven }] of Object.entries(PLACES)) {
       for (const role of ROLES) {
         const { status } = await act(people.get(role) ?? root)
         const needed = NEEDED[action] ?? 'admin'
-        const may = isGiven && ROLES.indexOf(role) >= ROLES.indexOf(needed)
+        const may =
+          isGiven && !(isStrict && action === FREEZE) && ROLES.indexOf(role) >= ROLES.indexOf(needed)
         // Only 403 counts. An action can fail for other reasons, such as a rollback in a group with one revision.
         t.is(status !== 403, may, `${role}: ${action} gave ${status}`)
       }
@@ -112,7 +121,7 @@ test('a change that needs approval cannot be made directly, and role revocation 
   const ana = await person('ana', 'devs')
   let limit = 0
   const change = () => ana('PATCH', 'config/app/', { set: { limit: ++limit } })
-  t.is((await change()).status, 202)
+  t.is((await change()).status, 403)
   const namespace = (approvals: number, editors: string) =>
     root(
       'POST',
@@ -127,7 +136,7 @@ test('a change that needs approval cannot be made directly, and role revocation 
   await namespace(0, '[]')
   t.like(await change(), { status: 403, body: { code: 'KONOR_ENGINE_DENIED' } })
   t.is((await ana('POST', 'keys', { name: 'more' })).status, 403)
-  t.is((await ana('PATCH', 'config/elsewhere/', { set: { limit: 3 } })).status, 202)
+  t.is((await ana('PATCH', 'config/elsewhere/', { set: { limit: 3 } })).status, 403)
 })
 
 test('lists, counts, the audit log and diffs omit what the caller may not read', async t => {
@@ -142,6 +151,7 @@ test('lists, counts, the audit log and diffs omit what the caller may not read',
       'ConfigSet /secret/two { entries: { a: 1 } }',
       'Group both { sets: [/secret/one, /open], policy: eventual }',
       'Namespace /secret { owner: the leads, roles: { viewer: [leads] } }',
+      'Namespace /open { approvals: 0, roles: { viewer: [others] } }',
     ),
   )
   const seen = await Promise.all(
@@ -168,15 +178,16 @@ test('lists, counts, the audit log and diffs omit what the caller may not read',
   )
   const { body: group } = await bo('GET', 'groups/both')
   t.deepEqual(Object.keys((group.committed ?? group.candidate).pins), ['/open'])
-  t.deepEqual(group.sets, ['/secret/one', '/open'], 'which paths a group layers is for everyone')
+  t.deepEqual(group.sets, ['/secret/one', '/open'], 'who sees a group sees which paths it layers')
   const diff = await bo('POST', 'diff', manifests('ConfigSet /secret/one { entries: { a: 2 } }'))
   t.is(diff.status, 403)
   t.deepEqual((await bo('GET', 'whoami')).body, {
     name: 'bo',
     kind: 'key',
     teams: ['others'],
-    roles: [],
-    elsewhere: 'admin',
+    roles: [{ path: '/open', role: 'viewer' }],
+    elsewhere: 'none',
+    strictAccess: true,
   })
   t.deepEqual((await root('GET', 'whoami')).body['roles'], [{ path: '/', role: 'admin' }])
 })
@@ -217,23 +228,25 @@ test('a user who may not view a path gets the same response for right and wrong 
   t.true(items.length > 0, 'the audit log records the attempt')
 })
 
-test('drafts are hidden from viewers', async t => {
-  const { root, person } = await startTestCentral(t)
-  const ana = await person('ana', 'devs')
-  const vic = await person('vic')
-  await root('POST', 'apply', manifests('Namespace /app { roles: { viewer: [everyone], editor: [devs] } }'))
-  const { id } = (await ana('POST', 'requests', { changes: [{ path: '/app', set: { a: 1 } }] })).body
-  for (const [ask, status, seen] of [
-    [vic, 403, 0],
-    [ana, 200, 1],
-  ] as const) {
-    t.is((await ask('GET', `requests/${id}`)).status, status)
-    t.is((await ask('GET', `actors/proposal/${id}`)).status, status)
-    t.is((await ask('GET', `actors/proposal/${id}/events`)).status, status)
-    t.is((await ask('GET', 'audit?resource=proposal')).body.items.length, seen)
-    t.is((await ask('GET', 'actors?kind=proposal')).body.items.length, seen)
-  }
-})
+for (const isStrict of [true, false])
+  test(`drafts are hidden from ${isStrict ? 'viewers' : 'exempt viewers'}`, async t => {
+    const { root, person } = await startTestCentral(t, { closesAccess: isStrict })
+    const ana = await person('ana', 'devs')
+    const vic = await person('vic')
+    await root('POST', 'apply', manifests('Namespace /app { roles: { viewer: [everyone], editor: [devs] } }'))
+    const { id } = (await ana('POST', 'requests', { changes: [{ path: '/app', set: { a: 1 } }] })).body
+    for (const [ask, status, seen] of [
+      [vic, 403, 0],
+      [ana, 200, 1],
+    ] as const) {
+      t.is((await ask('GET', `requests/${id}`)).status, status)
+      // Under strict access, only operators read an actor's state.
+      for (const route of [`actors/proposal/${id}`, `actors/proposal/${id}/events`])
+        t.is((await ask('GET', route)).status, isStrict ? 403 : status)
+      t.is((await ask('GET', 'audit?resource=proposal')).body.items.length, seen)
+      t.is((await ask('GET', 'actors?kind=proposal')).body.items.length, seen)
+    }
+  })
 
 test('an unknown team causes a warning, not an error', async t => {
   const { root, person } = await startTestCentral(t)

@@ -6,6 +6,7 @@ async function start(t: ExecutionContext) {
   const setUp = manifests(
     'Namespace /a { approvals: 0, roles: { admin: [a] } }',
     'Namespace /b { approvals: 0, roles: { admin: [b] } }',
+    'Namespace /base { approvals: 0, roles: { editor: [a, b] } }',
     'ConfigSet /base { entries: {} }',
     'Group both { sets: [/base], policy: eventual }',
     'Offer open { engines: [{ script: /open, runners: both }] }',

@@ -112,11 +112,6 @@ test('a synced document has a single writer, and only operators may manage a sou
   t.like(await ask('POST', 'apply', manifest('Source', 'own', { url }), key), { status: 403 })
   t.like(await ask('POST', 'sources/other/sync?prune=true', undefined, key), { status: 403 })
   await ask('POST', 'apply', manifest('Namespace', '/shop', { roles: { viewer: ['everyone'] } }))
-  t.like(await ask('GET', 'sources', undefined, key), { items: { length: 1 } })
-  writeFiles(other, {
-    'db.yaml': manifest('Offer', 'db', { for: ['a'], engines: [{ terraform: '/db', runners: 'runners' }] }),
-  })
-  await sync('other')
   t.like(await ask('GET', 'sources', undefined, key), { items: { length: 0 } })
   t.like(await ask('GET', 'sources/other', undefined, key), { status: 403 })
   for (const address of ['https://ana:hunter2@git.example/a', 'https://hunter2@git.example/a']) {
@@ -124,6 +119,22 @@ test('a synced document has a single writer, and only operators may manage a sou
     t.regex(refusal, /tokenFile/)
     t.notRegex(refusal, /hunter2/)
   }
+})
+
+test('an exempt key sees an unowned source only while it sees every offer', async t => {
+  const { ask, follow, sync } = await centralAt(t, tempDir(t), { closesAccess: false })
+  const url = tempDir(t)
+  writeFiles(url, { 'a.yaml': team('a') })
+  await follow('main', { url })
+  const { key } = await ask('POST', 'keys', '{ "name": "ci" }')
+  await ask('POST', 'apply', manifest('Namespace', '/shop', { roles: { viewer: ['everyone'] } }))
+  t.like(await ask('GET', 'sources', undefined, key), { items: { length: 1 } })
+  writeFiles(url, {
+    'db.yaml': manifest('Offer', 'db', { for: ['a'], engines: [{ terraform: '/db', runners: 'runners' }] }),
+  })
+  await sync('main')
+  t.like(await ask('GET', 'sources', undefined, key), { items: { length: 0 } })
+  t.like(await ask('GET', 'sources/main', undefined, key), { status: 403 })
 })
 
 test('a mistake in a file removes no namespace that protects data, and module files declare nothing', async t => {

@@ -1,6 +1,7 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import type { ExecutionContext } from 'ava'
+import type { CentralOptions } from '../../server/central/start-central.ts'
 import { manifests, RUNNERS, startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import type { SyncView } from '../../core/contract/source-views.ts'
@@ -32,8 +33,12 @@ export function summarizeSync({ changes, source: { status } }: SyncView): readon
 }
 
 /** Starts a central and returns the calls that tests of Sources use most. */
-export async function centralAt(t: ExecutionContext, dataDir = tempDir(t)) {
-  const running = await startTestCentral(t, { dataDir })
+export async function centralAt(
+  t: ExecutionContext,
+  dataDir = tempDir(t),
+  more: Partial<CentralOptions> = {},
+) {
+  const running = await startTestCentral(t, { dataDir, ...more })
   const ask = async (method: string, path: string, body?: string, key = running.rootKey) => {
     const sent: unknown = body?.startsWith('{') === true ? JSON.parse(body) : body
     return (await running.withKey(key)(method, path, sent)).body

@@ -6,7 +6,10 @@ test('a group and a job offer only the actions that the caller may take', async 
   const { root, shop, bank } = await twoTeams(t, [
     'ConfigSet /shop/base { entries: { a: 1 } }',
     'Group staging { sets: [/shop/base], policy: eventual }',
-    'Group prod { sets: [/shop/base], policy: eventual, after: { groups: [staging], soak: 2h } }',
+    // The bank sees the group through this layer.
+    'Namespace /common { approvals: 0, roles: { viewer: [bank-admin], publisher: [shop-publisher] } }',
+    'ConfigSet /common { entries: {} }',
+    'Group prod { sets: [/common, /shop/base], policy: eventual, after: { groups: [staging], soak: 2h } }',
   ])
   const statusFor = async ({ ask }: Member) => (await ask('GET', 'groups/prod')).body.statuses[0]
   const { body: job } = await root.ask('PUT', 'config/shop/base/a', { value: 2 }, { prefer: 'wait=0' })

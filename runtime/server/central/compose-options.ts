@@ -75,7 +75,7 @@ export interface ComposeOptions extends SliceLimit {
   readonly checkpointRecords?: number
   /** Applies to the cluster while this central is the leader. */
   readonly access?: AccessMode | undefined
-  /** Defaults to true. Tests and simulations pass false to keep the access rules of a cluster before 0.10.0. */
+  /** Defaults to true. Tests of upgraded clusters pass false to keep the access rules from before 0.10.0. */
   readonly closesAccess?: boolean
   /** As `CheckpointerOptions.keepHistoryMs`. */
   readonly keepHistoryMs?: number

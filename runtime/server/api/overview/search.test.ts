@@ -19,7 +19,10 @@ test('search and needs return only what each reader may see, and no secrets', as
     'ConfigSet /a/shop {entries: {host: okapi.example, db-password: okapi-4711}}',
     'ConfigSet /open {entries: {a-okapi: 1, b-okapi: 2, okapi: 3}}',
   )
-  await apply('Namespace /a {approvals: 1, roles: {admin: [a]}}')
+  await apply(
+    'Namespace /a {approvals: 1, roles: {admin: [a]}}',
+    'Namespace /open {approvals: 0, roles: {viewer: [everyone]}}',
+  )
   const seal = { changes: [{ path: '/open', set: { greeting: 'zebra' }, seal: ['greeting'] }], submit: true }
   const { body: request } = await root('POST', 'requests', seal)
   await root('POST', `requests/${request.id}/publish`, {}, { prefer: 'wait=60' })
@@ -32,7 +35,8 @@ test('search and needs return only what each reader may see, and no secrets', as
   t.deepEqual(await found(ben, 'shop'), [])
   t.like((await ben('GET', 'search?search=okapi')).body, { counts: { key: 3 } })
   t.deepEqual(await found(ben, 'okapi', '&limit=1'), ['key okapi=3'])
-  t.is((await found(ben, 'ada'))[0], 'person key/ada')
+  t.is((await found(ada, 'ada'))[0], 'person key/ada')
+  t.false((await found(ben, 'ada')).includes('person key/ada'))
   t.deepEqual(await found(root, job.id), [`job ${job.id}`])
   t.deepEqual(await found(root, 'greeting', `&at=${job.index.split('-')[1]}`), [])
 

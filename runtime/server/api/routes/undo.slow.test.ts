@@ -73,6 +73,8 @@ test('a dry run changes nothing, and shows neither sealed values nor hidden grou
 test('a user who cannot read every group of a replaced job still gets its note', async t => {
   const { root, person } = await startShop(t)
   const shop = await person('sam', 'shop')
+  // Without an owner, the group is listed for the shop through `/base`. Its other layer stays hidden.
+  await root('POST', 'apply', manifests('Group bank { sets: [/base, /bank/app], policy: eventual }'), WAIT)
   await root('POST', 'freeze')
   const { id } = (await shop('PUT', 'config/base/pool', { value: 666 })).body
   const later = (await shop('PUT', 'config/base/pool', { value: 12 })).body.id

@@ -59,6 +59,7 @@ test('a request keeps edits, outlasts another one, and records its manifest when
     await person('ana', 'devs'),
     await person('bo', 'guests'),
   ]
+  await root('POST', 'apply', namespace(0))
   await merge(root, 'checkout: true, limit: 1, log: 1')
   await ana('PUT', 'config/shop/app/checkout', { value: false })
   await root('POST', 'apply', namespace(1))

@@ -59,7 +59,8 @@ test('the wait for a merge covers the values of its unchanged documents', async 
 
 test('a request stores only the files that change something', async t => {
   const lines = [...shop(1), 'ConfigSet /shop/other { entries: { limit: 1 } }']
-  const { person } = await start(t, lines.with(1, shop()[1] ?? ''), shop(1))
+  const search = 'Namespace /co { approvals: 0, roles: { editor: [search] } }'
+  const { person } = await start(t, lines.with(1, shop()[1] ?? ''), [...shop(1), search])
   const team = await person('ci', 'shop')
   const changed = lines.with(2, 'ConfigSet /shop/app { entries: { limit: 6 } }')
   const { body } = await team('POST', 'requests', { documents: manifests(...changed) })

@@ -50,6 +50,7 @@ test('a layer that the caller may not read causes no warning', async t => {
   const ana = await person('ana')
   const namespaces =
     document('Namespace', { path: '/base' }, { approvals: 0, roles: { admin: ['owners'] } }) +
+    document('Namespace', { path: '/prod' }, { approvals: 0, roles: { editor: ['everyone'] } }) +
     document('Team', { name: 'owners' }, { members: ['bo'] })
   const applied = await root(
     'POST',

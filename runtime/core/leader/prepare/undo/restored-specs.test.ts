@@ -78,10 +78,13 @@ test('an undo changes a policy only with the roles and approvals of a direct cha
     (await root('POST', 'apply', manifests(...documents))).body.id
   const set = (value: number) => `ConfigSet /shop/app { entries: { a: ${value} } }`
   const shop = (name: string) => `Group shop { sets: [/shop/app], policy: ${name} }`
-  await apply(set(1), policy('1'), shop('eventual'))
+  const owned = (quorum: string) => policy(quorum).replace('own', 'own@/shop')
+  const namespace = (approvals: number) =>
+    `Namespace /shop { roles: { editor: [devs], publisher: [leads] }, approvals: ${approvals} }`
+  await apply(namespace(0), set(1), owned('1'), shop('eventual'))
   const both = await apply(set(2), shop('own'))
-  const alone = await apply(policy('100%'))
-  await apply('Namespace /shop { roles: { editor: [devs], publisher: [leads] }, approvals: 1 }')
+  const alone = await apply(owned('100%'))
+  await apply(namespace(1))
   t.is((await editor('POST', `jobs/${alone}/undo`)).body.code, 'KONOR_ENGINE_DENIED')
   t.is((await publisher('POST', `jobs/${alone}/undo`)).body.code, 'KONOR_REQUEST_NEEDED')
   t.like((await root('POST', `jobs/${alone}/undo?dryRun=true`)).body.diff, {
