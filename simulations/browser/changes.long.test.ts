@@ -91,7 +91,7 @@ const showsWhatRan: Scenario = async (t, { ben, person, page }) => {
 }
 
 testInBrowser('the inspector shows what changed, who changed it, and what ran before', (t, chromium) =>
-  runScenarios(t, chromium, [
+  runScenarios(t, chromium, { adminOf: ['/folded', '/kept', '/ran'] }, [
     collapsesUnchangedLines,
     keepsWhatWasTyped,
     showsWhoChangedAValue,

@@ -189,8 +189,8 @@ const requestsApproval: Scenario = async (t, { ben, person, page }) => {
 
 const namesTheOwningSource: Scenario = async (t, { ben, person, page }) => {
   const folder = tempDir(t)
-  writeFileSync(join(folder, 'owned.yaml'), manifests('Policy owned { uses: strong }'))
-  await ben('POST', 'apply', manifest('Source', { name: 'platform' }, { url: folder }))
+  writeFileSync(join(folder, 'owned.yaml'), manifests('Policy owned@/typed { uses: strong }'))
+  await ben('POST', 'apply', manifest('Source', { name: 'platform', namespace: '/typed' }, { url: folder }))
   await ben('POST', 'sources/platform/sync')
   for (const view of ['', '/edit', '?draft=open']) {
     await person.goTo(`/policies/owned${view}`)
@@ -200,7 +200,7 @@ const namesTheOwningSource: Scenario = async (t, { ben, person, page }) => {
 }
 
 testInBrowser('a user edits values, groups and policies in forms', (t, chromium) =>
-  runScenarios(t, chromium, [
+  runScenarios(t, chromium, { adminOf: ['/typed'] }, [
     infersTypesLikeTheCli,
     editsAGroup,
     editsAPolicy,

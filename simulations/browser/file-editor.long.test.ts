@@ -35,5 +35,8 @@ const refreshesTheEffect: Scenario = async (_, { ben, person, page }) => {
 }
 
 testInBrowser('an edit survives a slow or failed load, and its effect stays current', (t, chromium) =>
-  runScenarios(t, chromium, [keepsTypingDuringTheLoad, refreshesTheEffect]),
+  runScenarios(t, chromium, { adminOf: ['/abort', '/continue', '/low', '/high'] }, [
+    keepsTypingDuringTheLoad,
+    refreshesTheEffect,
+  ]),
 )

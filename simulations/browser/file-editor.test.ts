@@ -94,9 +94,12 @@ const reviewsACutFile: Scenario = async (t, { ben, person, page }) => {
 }
 
 testInBrowser('the file editor loses no edit, and changes only what the user typed', (t, chromium) =>
-  runScenarios(t, chromium, [editsAndMergesAFile, warnsAndMasks]),
+  runScenarios(t, chromium, { adminOf: ['/files', '/broken', '/edge'] }, [
+    editsAndMergesAFile,
+    warnsAndMasks,
+  ]),
 )
 
 testInBrowser('the reviews of a request and of an edit warn about a file that was cut off', (t, chromium) =>
-  runScenarios(t, chromium, [reviewsACutFile]),
+  runScenarios(t, chromium, { adminOf: ['/files', '/broken', '/edge'] }, [reviewsACutFile]),
 )

@@ -88,5 +88,5 @@ const turnsOffLateFlags: Scenario = async (t, { ben, person, page }) => {
 }
 
 testInBrowser('the kill switch reaches a flag after the first 1,000 keys', (t, chromium) =>
-  runScenarios(t, chromium, [turnsOffLateFlags]),
+  runScenarios(t, chromium, { adminOf: ['/large'] }, [turnsOffLateFlags]),
 )

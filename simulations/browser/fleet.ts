@@ -22,11 +22,19 @@ export { REJECTION_REASON } from './fleet-nodes.ts'
 
 const TIMEOUT_MS = 300_000
 const DAY_MS = 86_400_000
+const SHOP_NAMESPACE = {
+  apiVersion: 'konorkestra/v1',
+  kind: 'Namespace',
+  metadata: { path: '/shop' },
+  spec: { approvals: 0, roles: { admin: ['shop'] } },
+}
 
 export interface FleetOptions extends NodeBehavior {
   readonly nodes: number
   /** Option overrides for the policy `careful`, which uses `gradual`. */
   readonly policy?: object
+  /** Makes `ana` an operator. Otherwise her team is the admin of `/shop`, which requires no approvals. */
+  readonly isOperator?: boolean
 }
 
 /** A central with the group `checkout`, whose nodes each run the process `billing`. */
@@ -35,6 +43,8 @@ export interface Fleet {
   readonly control: { readonly url: string; apiKey(): string }
   /** Calls a path under `/api/v1/` as the admin `ana`. Throws on an error response. */
   request<Answer>(method: string, path: string, body?: object): Promise<Answer>
+  /** As `request`, with the root key. */
+  requestAsRoot<Answer>(method: string, path: string, body?: object): Promise<Answer>
   /** Changes `rate-limit`. Resolves with the group when its rollout waits for a user or has finished. */
   change(limit: number): Promise<GroupView>
   /** Starts the next wave, and resolves as `change` does. */
@@ -50,8 +60,13 @@ export interface Fleet {
 /** Starts a real in-process central with an in-memory journal, and simulated nodes. */
 export async function startFleet(t: TeardownContext, options: FleetOptions): Promise<Fleet> {
   const { url, apiKey: first, leader, control } = await startCentral(t)
-  const { key } = await createRequester(url, first)<{ key: string }>('POST', 'keys', { name: 'ana' })
+  const requestAsRoot = createRequester(url, first)
+  const { isOperator = false } = options
+  const rights = isOperator ? { operator: true } : { teams: ['shop'] }
+  const { key } = await requestAsRoot<{ key: string }>('POST', 'keys', { name: 'ana', ...rights })
   const callApi = createRequester(url, key)
+  if (!isOperator) await requestAsRoot('POST', 'apply', SHOP_NAMESPACE)
+  const owner = isOperator ? {} : { namespace: '/shop' }
   // These nodes have no link, over which central would ask for their requests.
   const policy = {
     waves: [1, '10%', '50%', '100%'],
@@ -63,7 +78,7 @@ export async function startFleet(t: TeardownContext, options: FleetOptions): Pro
   const entries = { 'rate-limit': 100, currency: 'EUR' }
   for (const document of [
     { kind: 'ConfigSet', metadata: { path: '/shop/checkout' }, spec: { entries } },
-    { kind: 'Policy', metadata: { name: 'careful' }, spec: { uses: 'gradual', with: policy } },
+    { kind: 'Policy', metadata: { name: 'careful', ...owner }, spec: { uses: 'gradual', with: policy } },
     { kind: 'Group', metadata: { name: 'checkout' }, spec: { sets: ['/shop/checkout'], policy: 'careful' } },
   ])
     await callApi('POST', 'apply', { apiVersion: 'konorkestra/v1', ...document })
@@ -90,6 +105,7 @@ export async function startFleet(t: TeardownContext, options: FleetOptions): Pro
   return {
     control: { url, apiKey: () => key },
     request: callApi,
+    requestAsRoot,
     refusing: nodes.refusing,
     crashLoop: () => nodes.crashLoop(),
     lose: (...names) => nodes.lose(names),
@@ -114,7 +130,7 @@ async function startCentral(t: TeardownContext) {
   const apiKey = await adminKey(dataDir, { random, isFirst: true })
   const world = { version: '1.0.0', clock, random, logger: silentLogger }
   const links = { transport: createTcpTransport(), link: '127.0.0.1:0', livenessGraceMs: DAY_MS }
-  const own = { journal: new MemoryJournal(), keys, apiKey, faults: noFaults, closesAccess: false }
+  const own = { journal: new MemoryJournal(), keys, apiKey, faults: noFaults }
   const { control, leader } = await composeCentral(
     { registry: REGISTRY, ...world, ...links, ...own },
     closers,

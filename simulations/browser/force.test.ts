@@ -27,5 +27,5 @@ const confirmsASimilarKey: Scenario = async (t, { ben, person, page }) => {
 }
 
 testWith('chromium')('an urgent change that looks misspelled needs a confirmation', (t, chromium) =>
-  runScenarios(t, chromium, [confirmsASimilarKey]),
+  runScenarios(t, chromium, { adminOf: ['/shop'] }, [confirmsASimilarKey]),
 )

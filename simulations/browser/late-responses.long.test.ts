@@ -146,13 +146,17 @@ const followsPermissions: Scenario = async (t, { ben, person, page }) => {
 }
 
 testInBrowser('a late response discards no input and no review', (t, chromium) =>
-  runScenarios(t, chromium, [
+  runScenarios(t, chromium, { adminOf: ['/shop', '/web', '/early', '/taken'] }, [
     keepsATypedFilter,
     keepsAReview,
-    parsesOptionsAtOnce,
     storesNoLateSecret,
     storesNoUncheckedCopy,
     explainsAWithdrawnReview,
     followsPermissions,
   ]),
+)
+
+// The form creates a policy without an owner, which only an operator may do.
+testInBrowser('the form for a new policy needs no late script', (t, chromium) =>
+  runScenarios(t, chromium, 'operator', [parsesOptionsAtOnce]),
 )

@@ -51,7 +51,12 @@ async function photographDemo(run: TeardownContext, browser: Browser): Promise<v
 }
 
 async function photographFleet(run: TeardownContext, browser: Browser): Promise<void> {
-  const fleet = await startFleet(run, { nodes: 600, stepMs: 600, refuses: turn => turn === 7 })
+  const fleet = await startFleet(run, {
+    nodes: 600,
+    isOperator: true,
+    stepMs: 600,
+    refuses: turn => turn === 7,
+  })
   await fleet.lose('us-2-web-40', 'us-2-web-41')
   await fleet.change(250)
   await fleet.promote()

@@ -108,10 +108,10 @@ const addsAMachine: Scenario = async (t, { person, page }) => {
   await person.waitForText('Token labels: role=web')
 }
 
-const makesAndRevokesKeys: Scenario = async (t, { ben, person, page }) => {
+const makesAndRevokesKeys: Scenario = async (t, { person, page }) => {
   await person.goTo('/keys')
   await page.getByLabel('Name', { exact: true }).fill('board')
-  await page.getByLabel('Access', { exact: true }).selectOption('read')
+  await page.getByLabel('Access', { exact: true }).selectOption('read-all')
   await press(page, 'Create key')
   await press(page, 'Show the key')
   const key = await page.locator('.secret-text code').innerText()
@@ -132,7 +132,9 @@ const makesAndRevokesKeys: Scenario = async (t, { ben, person, page }) => {
   await row.getByRole('button', { name: 'Revoke' }).click()
   await press(page, 'Revoke the key board')
   await row.getByText('revoked').waitFor()
+}
 
+const cannotCreateKeys: Scenario = async (_, { ben, person, page }) => {
   await ben(
     'POST',
     'apply',
@@ -155,11 +157,14 @@ const submitsChangeRequest: Scenario = async (_, { ben, person, page }) => {
 }
 
 testInBrowser('a user sets up an empty central, adds a machine and creates keys for others', (t, chromium) =>
-  runScenarios(t, chromium, [
+  runScenarios(t, chromium, 'operator', [
     createsFirstResources,
     findsHiddenSections,
     addsAMachine,
     makesAndRevokesKeys,
-    submitsChangeRequest,
   ]),
+)
+
+testInBrowser("a team's user cannot create keys, and requests a new ConfigSet", (t, chromium) =>
+  runScenarios(t, chromium, { adminOf: ['/shop'] }, [cannotCreateKeys, submitsChangeRequest]),
 )

@@ -86,7 +86,7 @@ testInBrowser(
     t.timeout(5 * 60_000)
     const browser = await openBrowser(t, chromium)
     const { root, url } = await startTestCentral(t)
-    const { body } = await root('POST', 'keys', { name: 'ana' })
+    const { body } = await root('POST', 'keys', { name: 'ana', operator: true })
     const newcomer = await InspectorUser.signIn(browser, { control: { url, apiKey: () => body.key } })
     await newcomer.page.getByRole('main').getByRole('link', { name: 'Get started' }).click()
     await newcomer.page.waitForURL('**/begin')

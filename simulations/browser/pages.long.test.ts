@@ -186,5 +186,5 @@ const SCENARIOS = [
 ]
 
 testInBrowser('pages show the current state and stay up to date', (t, chromium) =>
-  runScenarios(t, chromium, SCENARIOS),
+  runScenarios(t, chromium, { adminOf: ['/long', '/audited', '/web', '/other', '/layered'] }, SCENARIOS),
 )

@@ -208,5 +208,5 @@ const SCENARIOS = [
 
 testInBrowser(
   'pages confirm before overwriting or rolling back, and never act as another user',
-  (t, chromium) => runScenarios(t, chromium, SCENARIOS),
+  (t, chromium) => runScenarios(t, chromium, 'operator', SCENARIOS),
 )

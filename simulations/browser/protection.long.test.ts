@@ -20,6 +20,7 @@ async function startShop(t: ExecutionContext, chromium: string, policy: string) 
     return String(body.id)
   }
   await apply(
+    ...['/shop', '/staging'].map(path => `Namespace ${path} { approvals: 0, roles: { admin: [shop] } }`),
     `Policy careful ${policy}`,
     'ConfigSet /shop { entries: { limit: 1 } }',
     'Group shop { sets: [/shop], policy: careful }',

@@ -287,7 +287,7 @@ const auditsRequestsByPath: Scenario = async (t, { ana, ben, person, page }) => 
 }
 
 testInBrowser('an edit is sealed, stored and requested as the user saw it', (t, chromium) =>
-  runScenarios(t, chromium, [
+  runScenarios(t, chromium, { adminOf: ['/mail', '/typed', '/large', '/gone'] }, [
     sealsAnyValue,
     storesTextAsTyped,
     keepsSecretsOutOfAManifest,

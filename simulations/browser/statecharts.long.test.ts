@@ -26,7 +26,8 @@ testInBrowser(
   "an author sees a rollout's current state and finds the mistake in a draft policy",
   async (t, chromium) => {
     t.timeout(4 * 60_000)
-    const fleet = await startFleet(t, { nodes: 4, stepMs: 10, policy: { bake: '1s' } })
+    // Only an operator can rehearse a draft policy.
+    const fleet = await startFleet(t, { isOperator: true, nodes: 4, stepMs: 10, policy: { bake: '1s' } })
     await fleet.change(150)
     const person = await InspectorUser.signIn(await openBrowser(t, chromium), fleet)
     const { page } = person

@@ -32,7 +32,7 @@ testInBrowser('Undo previews a job, passes a freeze, and links to a conflicting 
   const bad = await commit({ 'rate-limit': 3 })
   const other = await commit({ currency: 'USD' })
   const later = await commit({ currency: 'CHF' })
-  await fleet.request('POST', 'freeze')
+  await fleet.requestAsRoot('POST', 'freeze')
 
   await person.goTo(`/jobs/${other}`)
   await page.getByRole('button', { name: 'Undo', exact: true }).click()

@@ -284,7 +284,7 @@ const allowsAJump: Scenario = async (t, { ben, person, page }) => {
 }
 
 testInBrowser('an edit stays in sight until it is sent, and sends only what the user saw', (t, chromium) =>
-  runScenarios(t, chromium, [
+  runScenarios(t, chromium, { adminOf: ['/app', '/shop', '/chain'] }, [
     keepsEditsInSight,
     coversNoField,
     turnsOffOneFlag,
