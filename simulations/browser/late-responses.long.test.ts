@@ -146,7 +146,7 @@ const followsPermissions: Scenario = async (t, { ben, person, page }) => {
 }
 
 testInBrowser('a late response discards no input and no review', (t, chromium) =>
-  runScenarios(t, chromium, { adminOf: ['/shop', '/web', '/early', '/taken'] }, [
+  runScenarios(t, chromium, { adminOf: ['/shop', '/web', '/late', '/early', '/taken'] }, [
     keepsATypedFilter,
     keepsAReview,
     storesNoLateSecret,

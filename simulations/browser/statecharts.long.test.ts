@@ -82,7 +82,8 @@ testInBrowser(
   'a journal record is traced across actors, and an actor is compared with its past state',
   async (t, chromium) => {
     t.timeout(4 * 60_000)
-    const fleet = await startFleet(t, { nodes: 12, stepMs: 10, policy: { bake: '1s' } })
+    // Only an operator can read actors and journal records.
+    const fleet = await startFleet(t, { isOperator: true, nodes: 12, stepMs: 10, policy: { bake: '1s' } })
     await fleet.change(150)
     const person = await InspectorUser.signIn(await openBrowser(t, chromium), fleet)
     const { page } = person
