@@ -4,14 +4,16 @@ import { isSimulation, longCommand, slowCommand } from './test-commands.mjs'
 import { testFiles, tierOf } from './test-files.mjs'
 
 /**
- * These files run in several parts, so that a run which starts at the deadline ends within about five minutes. The
+ * These runs have several parts, so that one which starts at the deadline ends within about five minutes. The
  * tests of such a file must not depend on each other.
  */
 const PARTS = {
-  'agent/conformance/conformance.test.js': 3,
-  'agent/kube-sync/upgrade-hold.long.test.js': 3,
-  'simulations/doctor/real-servers.long.test.js': 4,
-  'simulations/run/simulate-sweep.long.test.js': 10,
+  'end-to-end/doctor: simulations/doctor/real-servers': 4,
+  'end-to-end/kube-sync: agent/kube-sync/upgrade-hold': 3,
+  'end-to-end/simulator: simulations/run/simulate-sweep': 10,
+  'long/runtime/core/leader/histories/histories': 5,
+  'long/simulations/company/company': 7,
+  'slow/agent/conformance/conformance': 3,
 }
 
 /** The gate's runs besides the end-to-end tests. */
@@ -64,9 +66,9 @@ function endToEndRuns([feature, name, ...titles]) {
 /** Returns the runs for those tests of a long file that no row selects. */
 function unlistedRuns(file) {
   const name = file.slice(0, -LONG.length)
-  const row = [...GATE, ...RING].find(([, listed]) => listed === name)
-  const titles = row?.slice(2) ?? []
-  if (NOT_IN_CI.includes(name) || (row !== undefined && titles.length === 0)) return []
+  const rows = [...GATE, ...RING].filter(([, listed]) => listed === name)
+  const titles = rows.flatMap(row => row.slice(2))
+  if (NOT_IN_CI.includes(name) || (rows.length > 0 && titles.length === 0)) return []
   const flags = titles.map(title => `--match=!${title}`)
   return runsOf(`long/${name}`, file, longCommand(file, flags))
 }
@@ -79,7 +81,7 @@ function macOsRuns(name) {
 
 function runsOf(name, file, command) {
   const shared = { source: file.replace(/\.js$/, '.ts'), isRepeatable: !isSimulation(file) }
-  const count = PARTS[file]
+  const count = PARTS[name]
   if (count === undefined) return [{ ...shared, name, command }]
   return Array.from({ length: count }, (_none, index) => `${index + 1}/${count}`).map(part => ({
     ...shared,

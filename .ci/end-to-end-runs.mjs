@@ -19,7 +19,7 @@ export const GATE = [
   ['environments', 'simulations/end-to-end/stopping'],
   ['drift', 'simulations/end-to-end/drift'],
   ['partitions', 'simulations/end-to-end/partitions', 'leader-unreachable*'],
-  ['company', 'simulations/company/company', 'seed 1:*', 'seed 5:*', 'seed 16:*', 'seed 18:*'],
+  ['promises', 'simulations/company/company', 'seed 1:*'],
 ]
 
 /**
@@ -114,6 +114,7 @@ export const RING = [
   ].map(page => ['browser', `simulations/browser/${page}`]),
   ['simulator', 'simulations/run/simulate-sweep'],
   ['company', 'simulations/company/growth'],
+  ['company', 'simulations/company/company', 'seed 5:*', 'seed 16:*', 'seed 18:*'],
   ['doctor', 'simulations/doctor/doctor'],
   ['login', 'runtime/cli/login/login'],
   ['gossip', 'simulations/end-to-end/agents-gossip'],
