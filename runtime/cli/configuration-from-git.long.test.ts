@@ -78,9 +78,7 @@ test("the guide's pipelines diff with a read-only key, and apply and prune on me
     "git init -qb main && git remote add origin . && git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m 'Open' -m 'Für alle.'",
   )
 
-  // Central denies a team's key the diff of a Group that does not exist yet.
-  const operatorKey = (await ok('konor key create first-diff --operator --read-only')).trim()
-  const proposed = await ok(diff, operatorKey)
+  const proposed = await ok(diff, diffKey)
   t.regex(proposed, /^\+PORT: 8080$/m)
   t.notRegex(proposed, /correct horse/)
   t.regex((await sh(apply, diffKey)).err, /DENIED/)

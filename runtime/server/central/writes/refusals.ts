@@ -90,11 +90,16 @@ export function refuseUnreadable(
   if (hidden !== undefined) throw viewDenied(hidden.path)
   const reader = readerOf(view, principal)
   const submitted = new Set<string>(documents.map(addressOfDocument))
-  // A new Group or Policy has no owner yet, but its manifest names one.
-  const maySeeNew = (document: GroupDocument | PolicyDocument): boolean =>
-    document.namespace !== undefined &&
-    reader.may('viewer', document.namespace) &&
-    addedReferences(view, [document]).every(({ to }) => submitted.has(to) || reader.mayList(to))
+  // A new Group or Policy is not stored yet, so its manifest decides. A Group without an owner belongs to its layers.
+  const maySeeNew = (document: GroupDocument | PolicyDocument): boolean => {
+    const layers = document.kind === 'Group' ? document.sets : []
+    const owners = document.namespace === undefined ? layers : [document.namespace]
+    return (
+      owners.length > 0 &&
+      owners.every(path => reader.may('viewer', path)) &&
+      addedReferences(view, [document]).every(({ to }) => submitted.has(to) || reader.mayList(to))
+    )
+  }
   for (const document of documents) {
     if (document.kind === 'ConfigSet') continue
     const { name } = document
