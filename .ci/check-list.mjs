@@ -9,6 +9,7 @@ import { testFiles, tierOf } from './test-files.mjs'
  */
 const PARTS = {
   'end-to-end/doctor: simulations/doctor/real-servers': 4,
+  'end-to-end/join: simulations/end-to-end/container-restarts': 2,
   'end-to-end/kube-sync: agent/kube-sync/upgrade-hold': 3,
   'end-to-end/simulator: simulations/run/simulate-sweep': 10,
   'long/runtime/core/leader/histories/histories': 5,
@@ -20,7 +21,8 @@ const PARTS = {
 const CHECKS = [
   // It uses all cores, and rebuilds the checkout unless it runs as root.
   { name: 'quick', command: ['.ci/as-ordinary-user', 'npm', 'test'], isAlone: true },
-  { name: 'java', command: ['.ci/test-java'] },
+  // The Spring starter ends an inspection after 20 s, which a busy machine can exceed.
+  { name: 'java', command: ['.ci/test-java'], isRepeatable: true },
   { name: 'lint/format', command: ['npm', 'run', '--silent', 'format:check'] },
   { name: 'lint/typescript', command: ['npm', 'run', '--silent', 'lint'] },
   { name: 'lint/languages', command: ['bash', '.ci/lint-languages'] },

@@ -1,8 +1,7 @@
 // Installs the product as a new user would: outside the checkout, without a lock file, with each supported npm. Each
 // installation must have the locked versions, and its demo must roll a change out and clean up when it is killed.
 //
-//   .ci/with-packages node .ci/installations.mjs packed
-//   node .ci/installations.mjs git
+//   node .ci/installations.mjs packed|git
 //
 // `packed` installs the current build, and the SDK's package. `git` installs the last commit.
 import { execFileSync, spawn } from 'node:child_process'
@@ -13,7 +12,7 @@ import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { assertLockedVersions } from './locked-versions.mjs'
-import { packNodeSdk } from './package/ecosystem-packages.mjs'
+import { packNodeSdk, packNpm } from './package/ecosystem-packages.mjs'
 
 const DEMO_LIMIT_MS = 120_000
 const CLEAN_UP_LIMIT_MS = 30_000
@@ -61,9 +60,10 @@ try {
   rmSync(root, { recursive: true, force: true })
 }
 
+/** Reuses the file of `.ci/with-packages`. */
 function packedFile() {
   const folder = process.env.KONOR_TEST_PACKAGES
-  if (folder === undefined) throw new Error('Run this script in .ci/with-packages.')
+  if (folder === undefined) return packNpm(root)
   return join(
     folder,
     readdirSync(folder).find(name => name.endsWith('.tgz')),

@@ -1,6 +1,6 @@
 // Installs, runs CI's queue, and prints the closing lines. The arguments are those of `.ci/run`.
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { stripVTControlCharacters } from 'node:util'
 import { listChecks } from './check-list.mjs'
 import { orderChecks, recentChanges } from './check-order.mjs'
@@ -11,6 +11,7 @@ import { runSuite } from './run-suite.mjs'
 
 /** The results, and the last output of each run. */
 const LOGS = '.ci/logs'
+const RESULTS = `${LOGS}/results.log`
 /** It counts from the start of this process. */
 const DEADLINE_MINUTES = 55
 /** These only end a run that hangs. The installations and the gate also download. */
@@ -19,7 +20,7 @@ const LIMIT_MINUTES = { gate: 45, ring: 20 }
 const args = process.argv.slice(2)
 mkdirSync(LOGS, { recursive: true })
 const record = openRunRecord(
-  `${LOGS}/results.log`,
+  RESULTS,
   args.filter(arg => arg !== '--all'),
 )
 const logOf = name => `${LOGS}/${name.replaceAll(/\W+/g, '-')}.log`
@@ -29,7 +30,7 @@ const firstFailureOf = name => logOf(`${name} first failure`)
 const installations = [
   ['install/tools', 'install_tools'],
   ['install/packages', 'retry npm install --no-audit --no-fund'],
-  ['install/site', 'cd .ci/site && retry npm install --no-save --no-audit --no-fund'],
+  ['install/site', 'cd .ci/site && retry npm ci --no-audit --no-fund'],
 ].map(([name, line]) => ({
   name,
   command: ['bash', '-c', `source .ci/tools.sh && ${line}`],
@@ -38,6 +39,8 @@ const installations = [
 let isInstalled = true
 await runQueue(installations, (_run, { hasPassed }) => (isInstalled &&= hasPassed))
 if (!isInstalled) {
+  // The runs cannot be listed without a build, and `--resume` must not count outdated results.
+  rmSync(RESULTS)
   console.log('0 passed, 1 failed')
   process.exit(1)
 }

@@ -14,14 +14,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
  * @property {number} [limitMinutes] A run that hangs is interrupted then. AVA's own timeout never fires if it expires
  *   within the `t.timeout` of any test, even a finished one.
  *
- * @typedef {{ hasPassed: boolean, output: string, seconds: number, cpuSeconds: number }} Result
+ * @typedef {{ hasPassed: boolean, hasHung: boolean, output: string, seconds: number }} Result
  */
 
-const SAMPLE_MS = 500
+const CORES = availableParallelism()
+/** Once each core has a run, a short pause must not admit another. The runs would starve when they all continue. */
+const SAMPLE_MS = { belowCores: 300, fromCores: 3_000 }
 /** The share of one core that must be idle during a sample. */
-const IDLE_SHARE = 0.6
-/** Waiting runs need memory, and may all wake at once. */
-const RUNS_PER_CORE_MAX = 4
+const IDLE_SHARE = 0.7
+/** Waiting runs need memory, and may all wake at once. Under a CPU quota, the machine's idle cores are not ours. */
+const RUNS_MAX = CORES * (CORES < cpus().length ? 1 : 3)
 const INTERRUPT_GRACE_MS = 30_000
 
 /** `times` prints the CPU time of the shell, and then that of all processes that ended before their parents. */
@@ -53,7 +55,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
  * @template {Run} R
  * @param {readonly R[]} runs
  * @param {(run: R, result: Result) => void} onResult
- * @param {{ mayStart?: (run: R) => boolean, isCoreIdle?: () => Promise<boolean> }} options
+ * @param {{ mayStart?: (run: R) => boolean, isCoreIdle?: (sampleMs: number) => Promise<boolean> }} options
  * @returns {Promise<R[]>} The runs that `mayStart` refused at their turn.
  */
 export async function runQueue(runs, onResult, { mayStart = () => true, isCoreIdle = sampleCores } = {}) {
@@ -62,8 +64,9 @@ export async function runQueue(runs, onResult, { mayStart = () => true, isCoreId
   for (const run of runs) {
     if (run.isAlone) await Promise.all(running)
     while (running.size > 0 && mayStart(run)) {
-      const hasRoom = await Promise.race([isCoreIdle(), ...running])
-      if (hasRoom && running.size < RUNS_PER_CORE_MAX * availableParallelism()) break
+      const sampleMs = running.size < CORES ? SAMPLE_MS.belowCores : SAMPLE_MS.fromCores
+      const hasRoom = await Promise.race([isCoreIdle(sampleMs), ...running])
+      if (hasRoom && running.size < RUNS_MAX) break
     }
     if (!mayStart(run)) {
       refused.push(run)
@@ -81,10 +84,10 @@ export async function runQueue(runs, onResult, { mayStart = () => true, isCoreId
 }
 
 /** Measures the whole machine, so that other programs count too. */
-async function sampleCores() {
+async function sampleCores(sampleMs) {
   const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0)
   const [before, begunMs] = [idleMs(), performance.now()]
-  await sleep(SAMPLE_MS)
+  await sleep(sampleMs)
   return idleMs() - before >= IDLE_SHARE * (performance.now() - begunMs)
 }
 
@@ -116,6 +119,8 @@ async function execute({ name, command, limitMinutes }) {
   if (limitMinutes !== undefined) timer = setTimeout(interrupt, limitMinutes * 60_000)
   const [code] = await once(child, 'exit')
   clearTimeout(timer)
+  // A leaked process would keep a core busy for all later runs.
+  signalGroup(child, 'SIGKILL')
   children.delete(child)
   closeSync(file)
   const [output, hasPassed] = [readFileSync(log, 'utf8'), code === 0 && !hasHung]
@@ -127,7 +132,7 @@ async function execute({ name, command, limitMinutes }) {
   const took = `${seconds.toFixed(0)} s, with ${cpuSeconds.toFixed(1)} s of CPU time`
   console.log(`== ${name} ${hasPassed ? 'passed' : 'FAILED'} in ${took}\n${output}`)
   rmSync(folder, { recursive: true })
-  return { hasPassed, output, seconds, cpuSeconds }
+  return { hasPassed, hasHung, output, seconds }
 }
 
 function signalGroup({ pid }, signal) {

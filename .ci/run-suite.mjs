@@ -12,6 +12,7 @@ const FLAKY_MAX = 2
 
 /**
  * The gate ignores the deadline. A repeatable run that failed is *flaky* if it then passes twice on its own.
+ * One that hung is not repeated, because no time is left for that.
  *
  * @param {readonly Check[]} checks
  * @param {number} deadlineMs On the clock of `performance.now`.
@@ -20,20 +21,20 @@ const FLAKY_MAX = 2
  */
 export async function runSuite(checks, deadlineMs, report) {
   const failures = []
+  const toRepeat = () => (failures.length > FLAKY_MAX ? [] : failures)
   // The repetitions follow the queue, so their time comes off the deadline.
-  const reservedMs = () => failures.reduce((sum, { seconds }) => sum + REPEATS * seconds * 1_000, 0)
+  const reservedMs = () => toRepeat().reduce((sum, { seconds }) => sum + REPEATS * seconds * 1_000, 0)
   const unreached = await runQueue(
     checks,
     (check, result) => {
       const hasPassed = isComplete(result)
       report(check.name, hasPassed ? 'passed' : 'failed', result.output)
-      if (!hasPassed && check.isRepeatable) failures.push({ check, ...result })
+      if (!hasPassed && check.isRepeatable && !result.hasHung) failures.push({ check, ...result })
     },
     { mayStart: ({ isGate = false }) => isGate || performance.now() + reservedMs() < deadlineMs },
   )
   for (const { name } of unreached) report(name, 'skipped', '')
-  if (failures.length > FLAKY_MAX) return
-  for (const { check, output: failure } of failures) {
+  for (const { check, output: failure } of toRepeat()) {
     const results = []
     const repetitions = Array.from({ length: REPEATS }, (_none, index) => ({
       ...check,

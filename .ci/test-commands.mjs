@@ -2,9 +2,10 @@
 
 /** These files use virtual time or none, so a failure does not depend on the machine. */
 const SIMULATIONS = [
-  /^simulations\/(checkers|cluster|company|drills|faults|fork|gossip|planted-bugs|rehearsal|run|scenarios)\//,
+  /^simulations\/(checkers|cluster|company|drills|faults|fork|gossip|planted-bugs|rehearsal|run|scenarios|world)\//,
   /^simulations\/doctor\/doctor\./,
-  /^(actors|runtime\/core\/(kernel|leader|model-checker)|runtime\/network\/gossip\/(core|wire))\//,
+  /^runtime\/core\/(kernel|leader(?!\/prepare)|model-checker)\//,
+  /^(actors|runtime\/network\/gossip\/(core|wire))\//,
   /(?<!two-teams)\.laws\.(slow\.)?test|journal\/(damage|delta)|link-codec|controllers\/references|judge-liveness/,
 ]
 

@@ -9,11 +9,18 @@ import { jetStreamFiles, testFiles, tierOf } from './test-files.mjs'
 
 process.env.KONOR_TEST = 'full'
 
+/** A mass join can need 12 GB. */
+const FILLS_MEMORY = 'gossip/mass-events'
+
 const filesOf = tier => testFiles('build').filter(file => tierOf('build', file) === tier)
 
 const record = openRunRecord('test-full.log', process.argv.slice(2))
 const runs = record.select([
-  ...filesOf('long').map(file => ({ name: file, command: longCommand(file) })),
+  ...filesOf('long').map(file => ({
+    name: file,
+    command: longCommand(file),
+    isAlone: file.includes(FILLS_MEMORY),
+  })),
   ...jetStreamFiles('build').map(file => ({
     name: `jetstream: ${file}`,
     command: [...wrappersOf(file), 'node', '.ci/on-jetstream.mjs', `build/${file}`],

@@ -13,7 +13,7 @@ export const PROVIDER_PLATFORMS = [
 ]
 
 /** Returns the path of the tarball. The project must already be compiled. */
-function packNpm(destination) {
+export function packNpm(destination) {
   assertLockedVersions('.')
   return pack('.', destination)
 }

@@ -5,7 +5,8 @@ import { join } from 'node:path'
 export const PACKAGES_FOLDER = process.env['KONOR_TEST_PACKAGES'] ?? ''
 
 /** The reason to skip a test of those files, or undefined if they exist. */
-export const missingPackages = PACKAGES_FOLDER === '' ? 'Run this file in `.ci/with-packages`.' : undefined
+export const missingPackages =
+  PACKAGES_FOLDER === '' ? 'Run this file in `.ci/with-packages`, on Debian or Ubuntu.' : undefined
 
 export function packageFile(pattern: RegExp): string {
   const name = readdirSync(PACKAGES_FOLDER).find(one => pattern.test(one))

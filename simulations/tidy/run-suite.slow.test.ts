@@ -50,10 +50,10 @@ test("a run's line has the CPU time of its descendants", t => {
   t.true(Number(/^== a passed in \d+ s, with ([\d.]+) s of CPU time$/m.exec(stdout)?.[1]) >= 0.5, stdout)
 })
 
-test('a run that hangs is interrupted, and fails even if it then exits with 0', t => {
-  const hanging = `run('a', 'trap "exit 0" INT; sleep 50', { limitMinutes: 0.02 })`
-  const { stdout, outcomes } = play(t, `await runSuite([${hanging}], Infinity, report)`)
-  t.deepEqual(outcomes, { a: 'failed' })
+test('a run that hangs is interrupted, fails even if it then exits with 0, and is not repeated', t => {
+  const hanging = `run('a', 'trap "exit 0" INT; sleep 50', { limitMinutes: 0.02, isRepeatable: true })`
+  const { stdout, outcomes, events } = play(t, `await runSuite([${hanging}], Infinity, report)`)
+  t.deepEqual([outcomes, events], [{ a: 'failed' }, ['a']])
   t.regex(stdout, /Interrupted at the limit/)
 })
 
