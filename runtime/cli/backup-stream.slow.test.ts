@@ -129,35 +129,31 @@ test('a wrong path or an empty file blames neither the disk nor NATS', async t =
   }
 })
 
-// The shells of other tests block this process, and with it this test's central.
-test.serial(
-  'the verdict names sealed values without keys, and an outdated journal also after a copy',
-  async t => {
-    const home = tempDir(t)
-    const [dataDir, copy, file] = [join(home, 'data'), join(home, 'copy'), join(home, 'b')]
-    const { root, close } = await startTestCentral(t, { dataDir })
-    const write = await root('PUT', 'config/app/token', { value: 'secret', seal: true })
-    t.true(write.status < 300, JSON.stringify(write.body))
-    await close()
-    const konor = async (...args: string[]) => {
-      const { code, out, err } = await runKonor(home, args)
-      t.is(code, 0, err)
-      return out + err
-    }
-    t.regex(await konor('journal', 'verify', '--data', dataDir), /^journal intact\n/)
-    t.regex(
-      await konor('backup', file, '--data', dataDir, '--without-value-keys'),
-      /but 1 sealed value needs a values\.keys/,
-    )
-    t.regex(await konor('restore', file, '--data', join(home, 'new')), /warning: 1 sealed .* cannot decrypt/)
-    // A script that deletes only the backup leaves the key file of the earlier run.
-    rmSync(file)
-    t.regex(await konor('backup', file, '--data', dataDir), /^journal intact\n/)
-    writeFileSync(join(dataDir, 'journal/abandoned'), '')
-    t.regex(await konor('journal', 'copy', dataDir, copy), /warning: the source is outdated/)
-    t.regex(await konor('journal', 'verify', '--data', copy), /^journal OUTDATED/)
-  },
-)
+test('the verdict names sealed values without keys, and an outdated journal also after a copy', async t => {
+  const home = tempDir(t)
+  const [dataDir, copy, file] = [join(home, 'data'), join(home, 'copy'), join(home, 'b')]
+  const { root, close } = await startTestCentral(t, { dataDir })
+  const write = await root('PUT', 'config/app/token', { value: 'secret', seal: true })
+  t.true(write.status < 300, JSON.stringify(write.body))
+  await close()
+  const konor = async (...args: string[]) => {
+    const { code, out, err } = await runKonor(home, args)
+    t.is(code, 0, err)
+    return out + err
+  }
+  t.regex(await konor('journal', 'verify', '--data', dataDir), /^journal intact\n/)
+  t.regex(
+    await konor('backup', file, '--data', dataDir, '--without-value-keys'),
+    /but 1 sealed value needs a values\.keys/,
+  )
+  t.regex(await konor('restore', file, '--data', join(home, 'new')), /warning: 1 sealed .* cannot decrypt/)
+  // A script that deletes only the backup leaves the key file of the earlier run.
+  rmSync(file)
+  t.regex(await konor('backup', file, '--data', dataDir), /^journal intact\n/)
+  writeFileSync(join(dataDir, 'journal/abandoned'), '')
+  t.regex(await konor('journal', 'copy', dataDir, copy), /warning: the source is outdated/)
+  t.regex(await konor('journal', 'verify', '--data', copy), /^journal OUTDATED/)
+})
 
 test('konor backup --keep adds a backup with all keys, and deletes only older backups of the same cluster', async t => {
   const { home, data, shell } = await prepare(t)

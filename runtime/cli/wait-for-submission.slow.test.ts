@@ -17,8 +17,7 @@ async function startShop(t: ExecutionContext) {
   return { ...central, merge, wait }
 }
 
-// `--timeout` also limits each request, and the other tests' centrals would share this central's thread.
-test.serial('an empty job waits for the job that delivers its values, and shows it once', async t => {
+test('an empty job waits for the job that delivers its values, and shows it once', async t => {
   const { root, merge, wait } = await startShop(t)
   const soaking = await merge(2, 'Raise')
   const empty = await merge(2, 'Code')

@@ -14,7 +14,7 @@ async function changeAtOnce(bake: string) {
   await world.run(3_000)
   await begun
   const change = { path: '/web', set: { limit: 7 }, remove: [] }
-  const job = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('one')))
+  const job = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('admin')))
   await world.run(1_000)
   const { id } = await job
   const stateAfter = async (ms: number) => {

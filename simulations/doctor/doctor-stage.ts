@@ -19,7 +19,7 @@ export interface Outcome {
 }
 
 const PATH = '/shop'
-/** Longer than the delay of a new central's timers, than a soak, and than the detection of a dead node. */
+/** Longer than a soak, and than the detection of a dead node. */
 const SETTLE_MS = 60_000
 /** A new node has this long to start its services, and the doctor reports no gap there meanwhile. */
 const START_MS = 5 * 60_000

@@ -66,8 +66,8 @@ test('two equal commands are two nodes, get a change, and keep their names only 
   for (const one of both) {
     t.like(await one.stop(), { code: 143 })
     t.is(one.stdout, 'limit 1000\nlimit 5\n')
-    // On a busy machine, the agent also warns that it was not scheduled for a second.
-    const messages = one.stderr.replaceAll(/^.*"msg":"this process stalled;.*\n/gm, '')
+    // On a busy machine, the agent also warns that it was not scheduled, or that a peer suspected it.
+    const messages = one.stderr.replaceAll(/^.*"msg":"(this process stalled;|refuted a suspicion).*\n/gm, '')
     t.regex(messages, /^konor run: node .*\nnext: konor doctor\n$/)
   }
   await pollUntil('both nodes have left', async () => (await nodes()) === '')

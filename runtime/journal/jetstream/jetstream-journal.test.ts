@@ -45,9 +45,8 @@ else {
     }
     return { journal: await open(), reopen: open }
   }
-  // Run serially. Next to the largest appends on a busy machine, the fast clock would cause timeouts.
-  journalConformance(test.serial, makeJournal)
-  historyConformance(test.serial, async t => {
+  journalConformance(test, makeJournal)
+  historyConformance(test, async t => {
     const { journal, reopen } = await makeJournal(t)
     return { history: journal.history, reopen: async () => (await reopen()).history }
   })

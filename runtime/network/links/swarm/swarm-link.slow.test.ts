@@ -17,5 +17,4 @@ test.after.always(async () => {
   await dht.close()
 })
 
-// Run serially, because each server is a DHT node that must announce itself first.
-testLinkConformance(test.serial, 'swarm', () => ({ transport, address: '127.0.0.1:0', concurrentLinks: 20 }))
+testLinkConformance(test, 'swarm', () => ({ transport, address: '127.0.0.1:0', concurrentLinks: 20 }))

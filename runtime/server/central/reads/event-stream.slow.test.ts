@@ -74,8 +74,7 @@ const shape = fc.array(fc.record({ events: fc.nat(3), audited: fc.boolean() }), 
   maxLength: 12,
 })
 
-// It yields to no timer for many seconds, which would stall the other tests.
-test.serial('history and live events together yield every event after `since` once and in order', async t => {
+test('history and live events together yield every event after `since` once and in order', async t => {
   await fc.assert(
     fc.property(shape, shape, fc.nat(), fc.scheduler(), async (before, later, pick, scheduler) => {
       const leader = new TestLeader()
