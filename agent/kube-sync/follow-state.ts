@@ -1,6 +1,7 @@
 // A ConfigMap holds what a restarted kube-sync needs so that it repeats no edit and no Event.
 
 import { isDeepStrictEqual } from 'node:util'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { historyName, refusal, type Source } from './copies.ts'
 import { withRequiredLabels } from './copy-labels.ts'
@@ -75,9 +76,15 @@ export class FollowStore {
   async read(): Promise<FollowState | undefined> {
     const [newest] = await this.#list()
     if (newest === undefined) return undefined
-    const [{ data = {} } = newest] = await this.#namespace.named('ConfigMap', newest.metadata.name)
+    const [found] = await this.#namespace.named('ConfigMap', newest.metadata.name)
+    // A refusal would reject the revision. The next pass finds the successor.
+    if (found === undefined)
+      throw new KonorError(
+        'KONOR_KUBE_UNAVAILABLE',
+        `the ConfigMap ${newest.metadata.name} was just replaced`,
+      )
     try {
-      return JSON.parse(data['state'] ?? '') as FollowState
+      return JSON.parse(found.data?.['state'] ?? '') as FollowState
     } catch {
       throw refusal(`the ConfigMap ${newest.metadata.name} is corrupt: delete it`)
     }
