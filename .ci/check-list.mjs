@@ -10,6 +10,7 @@ import { testFiles, tierOf } from './test-files.mjs'
 const PARTS = {
   'end-to-end/doctor: simulations/doctor/real-servers': 4,
   'end-to-end/join: simulations/end-to-end/container-restarts': 2,
+  'end-to-end/kube-sync: agent/kube-sync/kube-sync': 2,
   'end-to-end/kube-sync: agent/kube-sync/upgrade-hold': 3,
   'end-to-end/simulator: simulations/run/simulate-sweep': 10,
   'long/runtime/core/leader/histories/histories': 5,

@@ -19,8 +19,8 @@ export function recentChanges() {
 }
 
 /**
- * Puts the changed tests first, and then the tests beside changed code. The rings follow, each from its start for that
- * day. A start by commit hash would let the next commit avoid a failed test.
+ * Puts the changed tests first, and then each ring. A ring begins with its tests beside changed code, and continues
+ * at its start for that day. A start by commit hash would let the next commit avoid a failed test.
  *
  * @template {{ source: string }} Run
  * @param {readonly (readonly Run[])[]} rings
@@ -30,11 +30,14 @@ export function recentChanges() {
 export function orderChecks(rings, { day, paths }) {
   const changed = new Set(paths)
   const folders = new Set(paths.filter(path => !/\.(test\.ts|md)$/.test(path)).map(posix.dirname))
-  const rankOf = ({ source }) => (changed.has(source) ? 0 : folders.has(posix.dirname(source)) ? 1 : 2)
-  return rings
-    .flatMap(ring => {
-      const start = Math.floor(((day * DAILY_STEP) % 1) * ring.length)
-      return [...ring.slice(start), ...ring.slice(0, start)]
-    })
-    .sort((one, other) => rankOf(one) - rankOf(other))
+  const ordered = rings.flatMap(ring => {
+    const start = Math.floor(((day * DAILY_STEP) % 1) * ring.length)
+    const turned = [...ring.slice(start), ...ring.slice(0, start)]
+    return putFirst(turned, ({ source }) => folders.has(posix.dirname(source)))
+  })
+  return putFirst(ordered, ({ source }) => changed.has(source))
+}
+
+function putFirst(runs, isFirst) {
+  return [...runs.filter(isFirst), ...runs.filter(run => !isFirst(run))]
 }

@@ -43,7 +43,7 @@ test('changed tests come first, then the tests beside changed code, and the seco
     ['a/2.test.ts', 'b/2.test.ts'],
   ].map(ring => ring.map(source => ({ source })))
   const order = orderChecks(rings, { day: 0, paths: ['a/README.md', 'b/code.ts', 'c/2.test.ts'] }) as Check[]
-  t.is(order.map(({ source }) => source?.slice(0, 3)).join(' '), 'c/2 b/1 b/2 a/1 c/1 a/2')
+  t.is(order.map(({ source }) => source?.slice(0, 3)).join(' '), 'c/2 b/1 a/1 c/1 b/2 a/2')
 })
 
 test('a machine that reaches a quarter of the ring runs all of it within five days', async t => {
