@@ -109,7 +109,9 @@ testOnLinux('an instance that fails most of its requests does not wait', async t
   const script = '"$0" -e "$1" & while sleep 0.05; do echo "GET /cart 500" >> "$2"; done'
   const command = ['sh', '-c', script, process.execPath, SERVER, log]
   const { change, delaysMs, ask } = await startServer(t, { command, accessLog: log })
-  await pollUntil('it counts failures', async () => Object((await ask())[0]).failed > 1)
+  // Each answer has only the requests since the last one.
+  let failed = 0
+  await pollUntil('it counts failures', async () => (failed += Object((await ask())[0]).failed ?? 0) > 1)
   await change('two', 'immediate')
   t.deepEqual(delaysMs, [])
 })
