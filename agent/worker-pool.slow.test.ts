@@ -77,7 +77,8 @@ test("a value that crashes the workers of Node's cluster fails the node, and rec
   }
 
   offer(4, 'error')
-  await pool.waitUntil('the node falls back', () => central.reports.get('web')?.fallback?.from === 4)
+  // The node passes revision 3, which never committed, and may not report that step.
+  await pool.waitUntil('the node falls back', () => central.reports.get('web')?.active === 1)
   t.is(
     central.reports.get('web')?.progress?.reason,
     'crash-loop: shop crashed 2 times during the bake: division by zero',

@@ -145,7 +145,8 @@ test('the answer of a program that refuses an upload and closes reaches the clie
   const { relay, send, counted } = await startRelay(t)
   relay.serve({ host: '127.0.0.1', port: Number(port) })
   const upload = `PUT / HTTP/1.1\r\nContent-Length: 8000000\r\n\r\n${'a'.repeat(8_000_000)}`
-  for (let round = 0; round < 20; round++) t.regex(await send(upload).closed, /^HTTP\/1\.1 413 /)
+  // The connection stays open if the relay has read the whole upload before the program closes.
+  for (let round = 0; round < 20; round++) await send(upload).receives(/^HTTP\/1\.1 413 /)
   t.deepEqual(new Set(counted), new Set(['PUT 413']))
 })
 
