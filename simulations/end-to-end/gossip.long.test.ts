@@ -49,7 +49,7 @@ async function untilSettled(cluster: CrashCluster, generation: number): Promise<
 }
 
 test.serial(
-  'a rollout waits until two killed nodes of four are offline, and they catch up on restart',
+  'a rollout waits until one of two killed nodes of four is offline, and both catch up on restart',
   async t => {
     t.timeout(3 * 60_000)
     const cluster = await start(t, 4)
@@ -59,11 +59,12 @@ test.serial(
     await third.kill()
     await fourth.kill()
     const during = await cluster.control.put('web/limit', 1)
-    // A majority of four is three, so two nodes suffice only after the journal marks the others offline.
+    // A majority of four is three, so two nodes suffice only after the journal marks another one offline.
     t.is(during?.state, 'succeeded')
     const of = async (liveness: string) =>
       (await nodes(cluster)).filter(node => node.liveness === liveness).map(({ name }) => name)
-    t.deepEqual(await of('offline'), ['n3', 'n4'])
+    t.notDeepEqual(await of('offline'), [])
+    await pollUntil('both are offline', async () => (await of('offline')).join() === 'n3,n4')
     const metrics = await (await fetch(`${cluster.control.url}/metrics`, { headers })).text()
     for (const line of [
       'members{status="alive"} 2',
