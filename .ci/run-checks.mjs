@@ -63,7 +63,7 @@ for (const name of record.namesWith('flaky')) {
   console.log([`FLAKY: ${name} (${firstFailureOf(name)})`, ...describeFailures(lines).slice(0, 5)].join('\n'))
 }
 const { text, hasPassed } = record.summary()
-console.log(`${text} This took ${(performance.now() / 60_000).toFixed(0)} minutes.`)
+console.log(`${text} This took ${(performance.now() / 60_000).toFixed(0)} min.`)
 process.exitCode = hasPassed ? 0 : 1
 const finished = record.namesWith('passed', 'flaky', 'failed')
 // The closing line counts AVA's tests, and fails without any. A selection of other runs ends with the summary.
